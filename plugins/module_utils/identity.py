@@ -97,7 +97,7 @@ def _other_hosts(before: list, now: list) -> str | None:
     return f"its nodes are {', '.join(now) or 'none'}, and were {', '.join(before)}"
 
 
-def later_identity(before: Identity, now: Identity) -> None:
+def require_same_store(before: Identity, now: Identity) -> None:
     """Refuse ``kvs-identity`` unless ``now`` is the key-value service of ``before``, and not at an earlier position."""
     difference = same_kvs(before, now)
     if difference:

@@ -41,8 +41,8 @@ def require_reason(variable: str, said: str | None) -> None:
 LOCK = "lock"
 """The kind of a proof that only names the run's lock."""
 NODE_KINDS = ("hold", "process")
-SERVICE_KIND = "sessions"
-UNCONNECTED = "kvs_sockets"
+SESSIONS = "sessions"
+KVS_SOCKETS = "kvs_sockets"
 """Proof that nothing on a node's host is connected to the store, for stores that do not report their sessions."""
 
 CONFIGURED = "configured"
@@ -133,8 +133,8 @@ def describe(holder: Mapping[str, Any] | None) -> str:
 _MEANINGS = {
     "hold": "that it cannot start",
     "process": "that its process is gone",
-    SERVICE_KIND: "that no client is connected to its store",
-    UNCONNECTED: "that it has no connection to the store",
+    SESSIONS: "that no client is connected to its store",
+    KVS_SOCKETS: "that it has no connection to the store",
 }
 
 

@@ -13,7 +13,7 @@ while that lock is still held (rule 1).
 from __future__ import annotations
 
 from ..bound import ACTIVE, StoreState, out_of_range
-from ..proofs import LOCK, NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, SERVING, Guard
+from ..proofs import LOCK, NAME_NODES, NODE_KINDS, ONE_RUN, SERVING, SESSIONS, Guard
 from ..readings import StoreReading
 from ..refusal import Refusal
 from ..sources import EMBEDDED, Sources, format_timelock_source
@@ -38,13 +38,13 @@ def require_openable(state: StoreState) -> None:
 
 
 def require_restorable(state: StoreState, raise_only: bool = False, guarded: bool = False) -> None:
-    """Refuse to write a live bound unless the store is in the state that the caller's proofs are for.
+    """Refuse to write a live bound if the store has a fault, or is not in the state that the caller expects.
 
     With ``raise_only`` the caller has read a live bound, and wants it higher. With ``guarded`` it wants the store
-    closed afterwards, as a rollback does.
+    closed afterwards, as a rollback does. With neither it expects nothing. ``decide_live_bound`` judges the proofs.
     """
     if guarded and state.guarded:
-        return  # The store is live and closed already, so the write only raises the bound.
+        return  # Only a sound, live bound is ever read as closed. So the write only raises it.
 
     if not state.empty_table:
         require_usable(state)  # An empty table is no fault here: a service that began on TimeLock has one.
@@ -52,7 +52,7 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
     if raise_only:
         if state.state == ACTIVE:
             return
-        # An invalidation that was in flight has been applied. A write that undoes it could also arrive late, after a
+        # Most likely a killed run's invalidation has arrived. A write that undoes it could also arrive late, after a
         # later run has moved the service to TimeLock.
         found = f"The store was active when the run read it, and is {state.state} now. The run does not reactivate it."
         raise Refusal("bound-moved", found, "Start nothing. The next run finishes the migration.")
@@ -66,8 +66,9 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
 def next_bound(state: StoreState, at_least: int, record: Record | None) -> int:
     """Rule 5: return the new live bound: ``at_least``, and above the store's number and every number on record.
 
-    An old number is never written again, because a leftover process resumes as soon as it finds the one that it has in
-    memory.
+    ``at_least`` covers _punch and TimeLock's last timestamp (``decide_live_bound``), and ``state.backup`` is the bound
+    at which the store was invalidated. An old number is never written again, because a leftover process resumes as soon
+    as it finds the one that it has in memory.
     """
     on_record = record.get_highest_timestamp() if record else 0
     highest_known = max(state.bound or 0, state.backup or 0, on_record)
@@ -102,17 +103,18 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     guard = require_proofs(store, proofs, above=store.number)
 
     if of_run := Sources.of_run(store, guard):
-        # The caller may have left a node out of its proofs. The record has them all (rule 3).
+        # A run needs the proof of TimeLock even with a waiver. It also tells which namespace takes over.
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
-        sources = after_stop(of_run, store, {}, list_proved_stopped(proofs, store))
+        # Rules 3 and 6. The caller may have left a node out of its proofs, but the record has them all.
+        sources = after_stop(of_run, store, nodes={}, stopped=list_proved_stopped(proofs, store))
         starts.require_one_source(sources, format_timelock_source(namespace))
         second_service.require_no_hidden_service(sources, store, proofs)
         return guard
 
     # A user's own task keeps no record of the nodes. But an unknown client that an earlier run has recorded still
-    # counts, unless a check of the sessions shows that it is gone.
+    # counts, unless a proof of the sessions shows that it is gone. ``require_proofs`` has judged that proof.
     of_earlier_run = Sources.on_record(store)
-    if of_earlier_run and of_earlier_run.is_foreign and not proofs.find(SERVICE_KIND):
+    if of_earlier_run and of_earlier_run.is_foreign and not proofs.find(SESSIONS):
         second_service.require_no_hidden_service(of_earlier_run, store, proofs)
     return guard
 
@@ -120,10 +122,11 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
 def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None:
     """Refuse to invalidate a restored store without a stop, unless the service is wholly on TimeLock already.
 
-    The invalidation then changes no source, and only keeps embedded nodes out again.
+    A backup has brought the live bound back under nodes that are on TimeLock. The invalidation moves none of them.
     """
-    # Rule 5: TimeLock is above the store's number and all on record. The 1 is there because a bound that has fallen is
-    # raised by one before it is invalidated. _punch is left out, since nodes that serve write later timestamps there.
+    # Rule 5: TimeLock is above the store's own number and all on record. The 1 leaves room for the caller, which makes
+    # an empty or fallen bound live one higher in order to invalidate it. _punch is left out, since nodes that serve
+    # keep writing later timestamps there.
     proof = require_timelock(proofs, store.identity, store.highest_on_record + 1)
     guard = proofs.find_guard()
 
@@ -133,8 +136,8 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
     if not sources or set(sources.nodes.values()) != {namespace}:
         raise Refusal("config-mixed-active", "Not every node is on record as using TimeLock, and no other source.")
 
-    # Any of these nodes would invalidate an open store at its start, so doing it here adds no risk. A closed store
-    # keeps them out, so there the source does change (rule 4).
+    # Any of these nodes would invalidate an open store at its next start, so doing it here adds no risk. A closed store
+    # has kept them from that, and an unknown embedded client may be using it. So nobody may have a session (rule 4).
     if store.is_closed:
         require_unconnected(proofs, store.identity)
     return guard
@@ -143,7 +146,8 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
 def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
     """Refuse to open the store or to lift the fence, unless the service is wholly on its embedded timestamps.
 
-    Both let in clients that were kept out. So they need what a start of embedded nodes needs.
+    Both let in clients that were kept out. Neither starts a node: each start needs a permit, and with it the check for
+    a second timestamp service.
     """
     # Rule 6: no second timestamp service waits behind the fence.
     if refusal := second_service.check_fenced_service(store):
@@ -151,7 +155,7 @@ def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
 
     # Rules 3 and 5. A user's own task keeps no record of the nodes, so these rules are the user's to keep.
     sources = Sources.of_run(store, guard)
-    if sources and (refusal := starts.check_source_in_use(sources, store, {}, EMBEDDED)):
+    if sources and (refusal := starts.check_source_in_use(sources, store, nodes={}, source=EMBEDDED)):
         raise refusal
 
 
@@ -165,7 +169,8 @@ def require_serving(state: StoreState, at_least: int, proofs: Proofs) -> Guard |
         raise Refusal("bound-moved", f"The store's bound is {state.bound}, below the required minimum {at_least}.")
 
     if proofs.find(LOCK):
-        # A repair gives only its lock. In place of these proofs, the opening counts the clients that write to _punch.
+        # A repair starts no node, so it sends only a proof that names its lock. ``open_closed_store`` then watches
+        # _punch, and refuses unless every client is seen to write embedded timestamps there. A waiting one does not.
         return proofs.find_guard()
 
     if not proofs.nodes and not proofs.accept_unproven:
@@ -176,9 +181,10 @@ def require_serving(state: StoreState, at_least: int, proofs: Proofs) -> Guard |
 
 
 def require_stopped_before_fence(proofs: Proofs, guard: Guard) -> None:
-    """Refuse to put up the fence unless the run of ``guard`` has proved each node held and gone.
+    """Refuse to put up the fence unless the run of ``guard`` has proved each node that it names held and gone.
 
-    The fence would cut off a node that still runs, and would hide its session from every later check.
+    The fence would cut off a node that still runs, and would hide its session from every later check. A task may name
+    no node, and then has no proofs and no lock in them. That is allowed, since a fence lets no timestamp go back.
     """
     if proofs.find_guard() not in (None, guard):
         raise Refusal("operator-lock-lost", "Another run made the checks that the nodes have stopped.", ONE_RUN)

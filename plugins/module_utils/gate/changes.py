@@ -44,6 +44,7 @@ def decide_write(
 
     ``changes`` are the fields that the run wants to write. The gate adds the entry on the nodes. The caller hands out
     the permits only after the write has succeeded, so a node's source is on record before the node can start on it.
+    The record calls that entry ``sides``.
     """
     seen = seen._replace(nodes=expire_readings(seen, now))
     sources = update_sources(store, seen, guard, now)
@@ -58,12 +59,14 @@ def decide_write(
             left_out = starts.find_outside_election(sources, store, seen.nodes, wanted)
         sources = _record_permits(sources, start.source, [name for name in wanted if name not in left_out])
 
+    # A permit lasts as long as its epoch, so earlier ones are given again. Each names only files for its own source.
     permits = {
         name: Permit(run_id=guard.run_id, epoch=guard.epoch, files=_find_files(seen.nodes[name], source))
         for name, source in sources.permitted.items()
         if name in seen.nodes
     }
-    # The entry keeps its timeline. If the store has failed over during this run, the next one then distrusts it.
+    # PostgreSQL's timeline grows with each failover. The entry keeps the one from the lock, so that after a failover
+    # the next run sees the difference, and distrusts the entry.
     timeline = store.entry.get("timeline", store.identity.get("timeline"))
     return Grant({**allowed, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
 
@@ -76,6 +79,7 @@ def _require_whole_inventory(
     A run holds no node before this write has succeeded. So the refusal costs no outage, and every unfinished run has
     passed the check, or had the operator's waiver.
     """
+    # Each run that is to stop the service, also a resumed one, first records its ``direction``. Later writes do not.
     begins_procedure = changes.get("unfinished") and "direction" in changes
     if not begins_procedure or seen.accept_unproven:
         return
@@ -94,12 +98,13 @@ def _keep_fenced_service_on_record(
     """
     allowed = dict(changes)
 
-    # Only the operator can say that the client has ended.
+    # Only the operator can say that the client has ended. The refusal asks for that in timelock_accept_unproven.
     clears_note = "fenced_service" in changes and not changes["fenced_service"]
     if clears_note and not seen.accept_unproven:
         del allowed["fenced_service"]
 
-    # These two writes are the last chances to notice it: the fence hides its sessions, and the final bound its block.
+    # Two writes are the last chances to notice it. After the first, the fence ends its sessions. After the second,
+    # which has the final bound among its ``numbers``, the run goes on to the invalidation.
     announces_fence = changes.get("fence")
     records_bound_behind_fence = store.is_fenced and "numbers" in changes
     if announces_fence or records_bound_behind_fence:
@@ -110,7 +115,10 @@ def _keep_fenced_service_on_record(
 
 
 def _admit_source(sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, start: Start) -> Sources:
-    """Refuse unless nodes may start on the source of ``start``. Return the record of the nodes that this rests on."""
+    """Refuse unless nodes may start on the source of ``start``. Return the record of the nodes that this rests on.
+
+    Only the step that moves a service asks with ``may_change``, so a restore can never change the source.
+    """
     source = start.source
     is_change = start.may_change and not starts.is_in_use(sources, store, seen.nodes, source)
 
@@ -124,7 +132,8 @@ def _admit_source(sources: Sources, store: StoreReading, seen: Observations, pro
         starts.require_switch(sources, store, seen, proofs, source)
         second_service.require_no_hidden_service(sources, store, proofs)
         if store.is_live:
-            # The node will invalidate the store itself. All blocks so far are checked, and a further one is not.
+            # The node is to invalidate the store itself. Record every block so far as explained, so that a later one
+            # shows a second timestamp service.
             return sources._replace(bound=store.number)
         return sources
 
@@ -134,25 +143,31 @@ def _admit_source(sources: Sources, store: StoreReading, seen: Observations, pro
         starts.require_one_source(sources, source)
         return sources
 
-    # The source stays, as in a restore, or when further nodes join those that serve.
+    # Any other start must be on the source in use, as in a restore, or when further nodes join those that serve.
     if refusal := check_start(sources, store, seen, source, proofs.now):
         raise refusal
     if source != EMBEDDED and proofs.timelock:
-        # If the run has asked the namespace, its answer must not show that TimeLock has lost the counter.
+        # TimeLock is trusted to keep its counter, so this needs no proof. But one that the run has must not show a
+        # loss.
         starts.require_above(proofs, store, source, store.highest_on_record)
     return sources
 
 
 def _believe_unproved_stops(sources: Sources, nodes: Readings, proofs: Proofs, source: str) -> Sources:
-    """Return the record in which nodes that a probe found stopped are on ``source``, though it never saw them run.
+    """Return the record in which each node with a weak proof of its stop is on ``source``, so that rule 3 passes.
 
-    The caller has made sure that no other source would serve them: the source stays, or the old one is an invalidated
-    store. So if such a node comes up at all, it is on ``source``. It does not become HELD, which needs a real proof.
+    ``proofs.nodes`` are those in which a probe has found no process. That proof is weak if the probe never saw the node
+    run. A node with a full proof is HELD by now, so the loop meets only weak ones.
+
+    This is the one place where the gate trusts such a probe, so that a node which was down all along does not keep the
+    service down. The caller allows it only where no source that is left would serve the node: the source stays, or the
+    old one is an invalidated store, and the sessions are checked too (rule 4). The node does not become HELD, so no
+    later change of the source can rest on this.
     """
     believed = []
     for name in proofs.nodes:
         if sources.nodes[name] not in (EMBEDDED, UNKNOWN):
-            continue  # It is held already, or on a namespace, which cannot be invalidated and would still serve it.
+            continue  # It is HELD, or was last known on a namespace. A weak proof does not outweigh that entry.
         if nodes[name].was_told:
             continue  # The run has told it to start, so the proof of its stop is outdated.
         believed.append(name)
@@ -162,13 +177,14 @@ def _believe_unproved_stops(sources: Sources, nodes: Readings, proofs: Proofs, s
 def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str, now: Stamp) -> Refusal | None:
     """Return why a run may not start nodes on ``source`` without a change of the source; None if it may."""
     if source == EMBEDDED and store.is_live:
-        # Rule 6: an unknown client with a block of the bound would issue timestamps beside the nodes.
+        # Rule 6: an unknown client with a block of the bound would issue timestamps beside the nodes. One behind the
+        # fence would come back with them, since a restore lifts the fence that the unfinished run has on record.
         if store.record.get("fence") and (behind_fence := second_service.check_fenced_service(store)):
             return behind_fence
         if in_the_open := second_service.check_second_service(sources, store, seen, now):
             return in_the_open
 
-    # Rules 3 and 5: the source must be the one in use, and no node may be on another.
+    # Rules 3 and 5: the source must be the one in use, which an invalidated store is not. No node may be on another.
     return starts.check_source_in_use(sources, store, seen.nodes, source)
 
 
@@ -182,10 +198,11 @@ def _list_wanted_nodes(nodes: Readings, start: Start) -> list[str]:
     for name, node in nodes.items():
         if groups[name] not in named_groups:
             continue
-        # A node with files for other sources only gets no permit. One that was not read is recorded on the source, to
-        # be safe, although its permit names no unread file.
-        was_not_read = node.source is None
-        if was_not_read or _find_files(node, start.source):
+        if _find_files(node, start.source):
+            wanted.append(name)  # It has a file for this source. A node that has none gets no permit.
+        elif node.source is None:
+            # Its file was not read, and it may start with its group. So the record must allow for this source. Its
+            # permit names no file, so no order of the run starts it.
             wanted.append(name)
     return wanted
 
@@ -197,7 +214,8 @@ def _record_permits(sources: Sources, source: str, names: Sequence[str]) -> Sour
     if source == EMBEDDED:
         return updated  # An embedded file changes no source. Only the write that makes the bound live does.
 
-    # The namespace is above all earlier sources, and may issue at any moment. No restore is possible from now on.
+    # The caller has shown that this namespace is above all earlier sources, and from now on it may issue timestamps.
+    # So it is the only used one, and no node can be restored to an earlier source any more.
     return updated._replace(used=[source])
 
 

@@ -7,6 +7,10 @@
 Each leader issues timestamps from a block of its own, and the client does not notice a second leader. A node leads if
 ``quorumSize`` of its voters agree. Its voters are its own process, and whatever answers at the other ``leaders``
 (AtlasDB's Leaders and LeaderConfig, 0.905.0). So there is one election if any two quorums have a process in common.
+AtlasDB insists that ``quorumSize`` is a majority of ``leaders``, and that ``localServer`` is one of them.
+
+A ``Voter`` is a node, or a workload of several processes, with the leader block of its file. A *candidate* is one that
+has such a block. Its *electorate* is the processes that it asks, and the fewest of them that make its quorum.
 """
 
 from __future__ import annotations
@@ -46,7 +50,11 @@ class _Electorate(NamedTuple):
 
 
 def judge_election(voters: Sequence[Voter]) -> Election:
-    """Return whether one election covers all processes of the ``voters``, so that no two of them can lead at once."""
+    """Return whether two processes of the ``voters`` can lead at once.
+
+    The result has a ``split`` if they can, and a ``doubt`` if the files hide the answer; nodes then start, with a note.
+    It has neither if one election covers them all.
+    """
     processes = {voter.name: _count_processes(voter) for voter in voters}
     total = sum(processes.values())
     if total < 2:
@@ -70,10 +78,11 @@ def judge_election(voters: Sequence[Voter]) -> Election:
 
 
 def choose_one_election(voters: Sequence[Voter], running: Collection[str]) -> dict[str, str]:
-    """Return the ``voters`` that must not be started, each with the reason. One election covers all the others.
+    """Return the ``voters`` that must not be started, each with the reason. No split is known among the others.
 
     Voters are admitted one by one, in the given order, each only if it makes no second leader possible beside those
     admitted before. Those that may be ``running`` count from the beginning, since leaving them out does not stop them.
+    If those are split already, every voter is left out.
     """
     if not judge_election(voters).split:
         return {}
@@ -94,15 +103,18 @@ def choose_one_election(voters: Sequence[Voter], running: Collection[str]) -> di
 def _count_processes(voter: Voter) -> int:
     """Return how many processes may run with the ``voter``'s file. One that is not counted could lead unnoticed."""
     if voter.block and voter.block.shuts_out_strangers:
-        return voter.processes  # A further process would have a name that the list lacks, and would not start.
+        # Each pod fills in its own ``localServer``, and the list is fixed. AtlasDB does not start a further pod, since
+        # the list lacks its name.
+        return voter.processes
     return voter.processes + voter.spare  # An autoscaler may add the spare ones at any time.
 
 
 def _find_lone_leaders(candidates: Sequence[_Candidate], total: int) -> str | None:
     """Return why two of the ``total`` processes can lead because one needs only its own vote; None if that is not so.
 
-    A leader block with a quorum of 1 names only its own node. Another node may run beside that one only if its own
-    list shows that it needs that node's vote, which ``_compare_quorums`` checks.
+    A quorum of 1 is a majority only of a list with one node. Another node may run beside that one only if its own list
+    shows that it needs that node's vote, which ``_compare_quorums`` checks. So here, for once, a hidden list is
+    refused.
     """
     alone = [candidate for candidate in candidates if candidate.block.quorum == 1]
     others = [candidate for candidate in candidates if candidate.block.quorum != 1]
@@ -141,11 +153,11 @@ def _get_voting_name(block: LeaderBlock) -> tuple[str, frozenset[str]] | None:
     """
     own = block.local_server
     if own not in block.leaders:
-        return None  # Each process picks its name from the list when it starts.
+        return None  # The name is a placeholder or an option of Java, which each process fills in when it starts.
 
     if is_loopback(own):
-        # Every node may call itself localhost. It then stands for the node that its list leaves out, so the list is
-        # part of its name.
+        # Every node may call itself localhost: in [localhost, b, c] that is a, and in [a, localhost, c] it is b. So the
+        # list is part of its name.
         if any(PLACEHOLDER in url for url in block.leaders):
             return None
         return strip_scheme(own), frozenset(block.leaders)
@@ -198,17 +210,21 @@ def _compare_quorums(candidates: Sequence[_Candidate], total: int) -> Election:
 
 
 def _list_electorates(candidates: Sequence[_Candidate]) -> dict[_Electorate, _Candidate]:
-    """Return each different electorate, with the first candidate that has it. An unknown list of leaders gives none.
+    """Return each different electorate, with the first candidate that has it, so that they can be compared in pairs.
 
-    Candidates with the same electorate need no comparison, since the client insists that a quorum is a majority.
+    Candidates with the same list need no comparison: the client insists that a quorum is a majority of its list, and
+    two majorities meet. Lists that differ only in which process they name twice count as the same too, so two leaders
+    between those go unnoticed. The safety page names that limit.
     """
+    # A place is a host and port. This tells which node answers at each.
     nodes_by_place = {_locate(candidate, candidate.block.local_server): candidate.name for candidate in candidates}
     electorates: dict[_Electorate, _Candidate] = {}
     for candidate in candidates:
         members = [_name_member(candidate, url, nodes_by_place) for url in candidate.block.leaders]
         if not members:
-            continue
-        # A process that the list names twice has two votes, so fewer processes make a quorum.
+            continue  # A placeholder hides its list. The caller reports that it was not checked.
+        # A process that the list names in two spellings has two votes. Fewer processes may then make a quorum, and to
+        # assume the fewest can only find more pairs of leaders.
         double_votes = len(members) - len(set(members))
         electorates.setdefault(_Electorate(frozenset(members), candidate.block.quorum - double_votes), candidate)
     return electorates
@@ -239,7 +255,10 @@ def _locate(candidate: _Candidate, url: str) -> str:
 
 
 def _is_known(block: LeaderBlock) -> bool:
-    """Return whether the file shows the quorum, the node's own name and every other name. Only then is it checked."""
+    """Return whether the file shows the quorum, the node's own name and every other name.
+
+    If it does not, to find no split proves nothing, and the election is reported as not checked.
+    """
     has_placeholder = PLACEHOLDER in "".join(block.leaders)
     return bool(block.quorum) and block.local_server in block.leaders and not has_placeholder
 

@@ -5,6 +5,9 @@
 """Rule 1: every effect carries the current epoch. Rule 2: a node's file and start also need that epoch's permit.
 
 A ``Guard`` is what an effect carries: the id of its run, and the epoch in which that run took the lock.
+
+``handover`` is the option in which a node gets its leave to start. From the roles it is always a Permit, which names
+the node's OWN file, the STAGED one beside it, or both. A user's own task sends only its run's id and epoch.
 """
 
 from __future__ import annotations
@@ -88,7 +91,7 @@ def require_latest(obeyed: Guard, guard: Guard) -> None:
 def require_handover(handover: Mapping[str, Any], guard: Guard) -> None:
     """Refuse unless a node's leave to start, the ``handover``, comes from the run that now gives the orders.
 
-    An earlier run's leave rests on a record and on proofs that may no longer hold.
+    An earlier run's leave rests on a record and on proofs that may no longer hold. ``require_permit`` checks the file.
     """
     # Ansible may have turned the epoch into text on its way to the node.
     is_same_epoch = str(handover.get("epoch")) == str(guard.epoch)
@@ -107,7 +110,8 @@ def require_handover(handover: Mapping[str, Any], guard: Guard) -> None:
 def is_denied(handover: Mapping[str, Any]) -> bool:
     """Return whether a node's leave to start, the ``handover``, is a Permit that names no file.
 
-    The roles send that to a node which has got no permit. The node can then refuse before it touches anything.
+    The roles send that to a node which has got no permit. The node can then refuse before it touches anything. A no
+    allows nothing by itself: ``require_permit`` is asked later.
     """
     return _is_permit(handover) and not handover["files"]
 
@@ -115,11 +119,13 @@ def is_denied(handover: Mapping[str, Any]) -> bool:
 def require_permit(handover: Mapping[str, Any], guard: Guard, sha256: str | None, *kinds: str) -> None:
     """Refuse to give a node the file with this hash, or to start it with that, unless its Permit names the file.
 
-    The file decides the node's source, so a node with the permitted file is where the record says. ``handover`` is the
-    node's leave to start, and ``kinds`` says which of its files, OWN or STAGED, this effect may use.
+    The file decides the node's source, so a node with the permitted file is where the record says. ``kinds`` says which
+    of the node's files this effect may use.
     """
     if not _is_permit(handover):
-        return  # A user's own task keeps no record of the nodes, so rule 2 is the user's to keep.
+        # A user's own task keeps no record of the nodes, so rule 2 is the user's to keep. The node still checks the
+        # task's epoch, with ``require_latest``.
+        return
 
     require_handover(handover, guard)
     permitted = [handover["files"][kind] for kind in kinds if kind in handover["files"]]

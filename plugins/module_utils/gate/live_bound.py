@@ -55,10 +55,11 @@ class LiveBound(NamedTuple):
 def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, request: BoundRequest) -> LiveBound:
     """Return how high the live bound must be; or refuse unless the old source is unused, and the bound above it.
 
-    ``proofs`` show the nodes offline, and have TimeLock's last timestamp. ``of_files`` show each node's new file.
+    ``proofs`` show the nodes offline, and have TimeLock's last timestamp. ``of_files`` has a ``configured`` proof for
+    each node that has got its embedded file. Only a rollback needs those.
     """
     if request.is_rollback:
-        # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
+        # When the store becomes live, no node may have a file for TimeLock, not even saved behind a hold.
         require_each(of_files, CONFIGURED)
 
     if store.state == ACTIVE:
@@ -66,7 +67,7 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
     else:
         guard = require_reactivation(store, proofs, request.at_least, request.is_timelock_lost)
 
-    # Rule 1: another run's check of the files may have been undone since.
+    # Rule 1: if there are proofs of the files, they must be this run's. Another run's may have been undone since.
     if request.guarded and guard_of(of_files.offline) not in (None, guard):
         raise Refusal("operator-lock-lost", "Another run made the checks of the nodes' files.", ONE_RUN)
 
@@ -76,24 +77,27 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
         at_least = max(at_least, int(proofs.timelock["fresh_timestamp"]))
     require_above_issued(store, at_least)
 
-    if not _has_timelock_served(store):
+    if not _may_timelock_have_served(store):
         return LiveBound(at_least, guard, must_watch_punches=False)
 
-    # A waiver may have replaced the proofs of the stops. It counts for nothing against a client that is seen to write.
+    # A waiver may have replaced the proofs of the stops. The caller must then watch _punch, and refuse if a client
+    # writes there. A renewal is exempt, since its nodes go on serving on TimeLock.
     are_stops_proved = has_each("process", proofs.nodes, proofs.offline)
     must_watch_punches = not are_stops_proved and not _is_renewal(store, at_least)
+    # In any case the bound covers the highest timestamp that the store or its record shows.
     return LiveBound(max(at_least, store.highest), guard, must_watch_punches)
 
 
 def _require_raise(store: StoreReading, proofs: Proofs, request: BoundRequest) -> Guard | None:
     """Rule 4: refuse to raise a live bound unless the nodes are offline. One that ran on would keep its lower block."""
-    # A rollback raises its bound again if TimeLock has come near it, so that needs a fresh timestamp, however low.
-    # A rehearsal or a repair raises the bound of a service that is not on TimeLock.
+    # A rollback that raises its bound needs a fresh timestamp of TimeLock, which the caller makes the new bound cover.
+    # Any above 0 will do. A rehearsal or a repair raises the bound of a service that is not on TimeLock, and needs
+    # none.
     must_ask_timelock = request.is_rollback and not request.is_timelock_lost
     guard = require_proofs(store, proofs, above=0 if must_ask_timelock else None)
 
-    # Rule 6. A repair's new bound would hide that an unknown client has taken a block of the old one. A repair records
-    # its number with its lock, which tells its request from any other.
+    # Rule 6. A bound at the repair's recorded number counts as the nodes' own, and would hide that an unknown client
+    # has taken a block of the old one. No other number is treated so (``has_foreign_block``).
     sources = Sources.of_run(store, guard)
     is_repair = request.at_least == store.get_recorded("repair")
     if sources and is_repair:
@@ -102,9 +106,9 @@ def _require_raise(store: StoreReading, proofs: Proofs, request: BoundRequest) -
 
 
 def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_timelock_lost: bool) -> Guard | None:
-    """Refuse to make the bound live again ``at_least`` there, unless TimeLock has issued its last timestamp below that.
+    """Refuse to make the bound live again, unless nobody uses TimeLock and ``at_least`` covers its last timestamp.
 
-    This write is a rollback's change of the source. If TimeLock is lost, the number is the operator's word.
+    This write is a rollback's change of the source. If TimeLock is lost, ``at_least`` is the operator's word.
     """
     sources = Sources.of_run(store, proofs.find_guard())
     if sources is None:
@@ -112,7 +116,7 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
         return require_proofs(store, proofs, above=None if is_timelock_lost else store.number)
 
     # Rule 4. A node with a permit may have an embedded file, and serves once the bound is live. So it needs its proofs
-    # too, whether the caller has named it or not.
+    # too, whether the caller has named it or not. If the store is live already, this write lets no further node serve.
     if not store.is_live:
         proofs = proofs._replace(nodes=sorted({*proofs.nodes, *sources.permitted}))
 
@@ -133,22 +137,23 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
 
 
 def _is_renewal(store: StoreReading, at_least: int) -> bool:
-    """Return whether a task only raises a restored store by one, in order to invalidate it again.
+    """Return whether a task asks for a bound of ``at_least`` that is just one above a live or fallen one.
 
-    The runbook of 1.0.0 does that while the nodes serve on TimeLock. No node is to start on that bound, so it need not
-    be above TimeLock's timestamps. ``at_least`` is the bound that the task asks for.
+    The runbook of 1.0.0 has such a task, to invalidate a restored store again while the nodes serve on TimeLock. So it
+    is exempt from rule 5. The gate cannot check that intent, and need not: a run starts no node on a bound that is
+    below what the store shows (``check_start``).
     """
     if at_least != store.number + 1:
         return False
-    # A restored store is live again, or has an older number than the final bound on record.
+    # A backup makes a store live again, or gives it an older number than the final bound on record.
     return store.is_live or is_below_final_bound(store)
 
 
-def _has_timelock_served(store: StoreReading) -> bool:
-    """Return whether the store is invalidated, and it or its record shows that TimeLock has served since.
+def _may_timelock_have_served(store: StoreReading) -> bool:
+    """Return whether the store is invalidated, and it or its record has a sign that TimeLock may have served since.
 
-    The store's own number is then too low for a live bound. This is the floor for a task whose waiver has replaced the
-    last timestamp of TimeLock. A no waives nothing: ``require_reactivation`` has made its demands either way.
+    If so, a new live bound must cover all that the store shows, even if a waiver has replaced TimeLock's last
+    timestamp. Without a sign the gate has only the task's proofs, or its waiver, which ``require_reactivation`` judges.
     """
     if store.state != INVALIDATED:
         return False
@@ -164,17 +169,19 @@ def _has_timelock_served(store: StoreReading) -> bool:
 def require_above_issued(store: StoreReading, at_least: int) -> None:
     """Rule 5: refuse a new live bound of ``at_least`` if the store shows that higher timestamps were issued.
 
-    The gate cannot simply take the highest that it sees instead, since clients have issued more than they wrote down.
+    This catches only a number that is provably too low. The gate refuses it, and does not quietly take the highest that
+    it sees, because clients have issued more than they wrote down.
     """
     if _is_renewal(store, at_least):
-        return
+        return  # That bound is only there to be invalidated again, and no run starts a node on it.
 
-    if _has_timelock_served(store):
+    if _may_timelock_have_served(store):
         what_happened = "The service has moved to TimeLock"
-        issued = max(store.highest, store.number + 1)  # TimeLock began above the invalidated bound.
+        # ``highest`` covers the store and its record. And TimeLock began above the invalidated bound.
+        issued = max(store.highest, store.number + 1)
     else:
         what_happened = "Clients have used the store"
-        issued = max([0, *store.witnesses])
+        issued = max([0, *store.witnesses])  # ``next_bound`` goes above the record's numbers by itself.
 
     new_bound = max(at_least, store.number)  # The bound is never lowered.
     if not covers(new_bound, issued):

@@ -7,7 +7,8 @@
 The second answer is two numbers, from which second_service.py tells later whether an unknown client has taken a block:
 
 - ``bound``: every block up to it was taken while the nodes served, and needs no check;
-- ``own_bound``: every block up to it may be the nodes' own. A block above it is somebody else's.
+- ``own_bound``: every block up to it may be the nodes' own. A block above it is somebody else's. It is 0 if no live
+  bound is on record, and then no block counts as somebody else's.
 """
 
 from __future__ import annotations
@@ -32,10 +33,12 @@ def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sou
 
 
 def _without_restored_record(store: StoreReading, seen: Observations) -> StoreReading:
-    """Return the ``store`` with only as much of its record as this run may go by.
+    """Return the ``store`` as it is, or for the repair of a restored backup with only the nodes of its record.
 
-    If a node has obeyed a run that the record lacks, the record is from a backup, and says only which nodes there were.
-    A repair may forget the rest, because it goes above every source that the nodes have used.
+    If a node has obeyed a run that the record lacks, the record is from a backup. A repair keeps its list of nodes, so
+    that none is forgotten. The entry loses its epoch, so its sources are not trusted. The repair needs no more, since
+    it sets a number above all that was issued: the safety page lists that number among what the rules trust. Any other
+    run keeps the whole record, and the plan refuses that run without timelock_accept_identity.
     """
     if seen.repairs and store.count_lost_runs(seen.nodes):
         return store._replace(record={"sides": {"nodes": store.entry.get("nodes", {})}})
@@ -65,7 +68,8 @@ def _account_for_last_block(sources: Sources, store: StoreReading, nodes: Readin
     own_bound = store.number if _may_block_be_own(sources, last, store, nodes) else last.own_bound
     recalled = sources._replace(bound=last.bound, own_bound=own_bound, is_foreign=last.is_foreign)
     if second_service.is_noted_behind_fence(store):
-        # The client is locked out, and is on record as ``fenced_service``. That keeps the fence up in place of these.
+        # The fence locks that client out, and the record has it as ``fenced_service``. That field allows no start until
+        # the operator says that the client has ended. So the two bounds need not remember its block.
         return recalled.with_bound_explained(store.number)
     return recalled
 
@@ -73,8 +77,9 @@ def _account_for_last_block(sources: Sources, store: StoreReading, nodes: Readin
 def _recall_last_run(sources: Sources, store: StoreReading) -> Sources:
     """Return the record of the nodes as the last run has left it, for its two bounds.
 
-    An entry of an earlier epoch has missed that run, which was one of an earlier release. The bounds are then inferred
-    from the numbers that such a release has recorded. Without any, the present bound counts as explained.
+    A run of an older release has left no such entry, or has left it at an earlier epoch. The bounds are then inferred
+    from the numbers that it has recorded. Without any, nothing dates the last block, and it counts as explained, as it
+    did for that release.
     """
     is_entry_of_last_run = store.entry.get("epoch") == store.record.get("epoch")
     if is_entry_of_last_run and (recorded := Sources.on_record(store)):
@@ -91,11 +96,12 @@ def _may_block_be_own(sources: Sources, last: Sources, store: StoreReading, node
     if not store.unfinished:
         return True  # Between two runs anybody may start the nodes.
     if not last.own_bound:
-        return True  # The last run has recorded no live bound, so nothing shows that a block was taken since.
+        return True  # No live bound is on record, so the last block may be from when the nodes served.
     if second_service.may_nodes_elect(sources, nodes):
         return True  # Enough nodes are not held to elect a leader, which takes a block.
 
-    # The nodes are held now. But if the last run's record still has them free, that run died during the stop, and has
-    # missed their last election. The block is taken for that election's, unless _punch shows it in use or was not read.
+    # The nodes are held now. But the last run may have died before it could record that. Its record, without today's
+    # readings, then has enough unheld nodes for an election, which may have taken a block before they stopped. That is
+    # believed unless _punch shows the block in use, or was not read.
     were_free = second_service.may_nodes_elect(last, nodes={})
     return were_free and not store.may_have_punch_above(last.own_bound)

@@ -6,6 +6,8 @@
 
 A node that no run has seen is in no record. It is neither held nor stopped, and only its sessions give it away. A fence
 ends even those, and the node then goes on from memory once a rollback lets its login in again.
+
+This only counts, and compares no names. It catches an inventory that is too short.
 """
 
 from __future__ import annotations
@@ -29,16 +31,17 @@ class Headcount(NamedTuple):
 
 
 def count_nodes(service: str, direction: str, sources: Sources, store: StoreReading, nodes: Readings) -> Headcount:
-    """Return whether the inventory has as many ``nodes`` as the leader block names, before a run holds the first one.
+    """Compare the number of the inventory's ``nodes`` with the leader block, before a run holds the first one.
 
-    ``direction`` says what the run is about to do. A migration goes by the nodes' files, and a rollback by the files
-    that it would bring back. ``sources`` is the run's record of the nodes.
+    The result has a ``refusal`` if nodes are missing, which the caller drops for a waiver. With ``is_partial`` the plan
+    says that it could not check all. A migration goes by the nodes' files, and a rollback by those that it brings back.
     """
     if not _is_before_first_hold(direction, store, nodes):
         return Headcount()
 
     # In a migration, a node that is on TimeLock already has no part in the election any more.
     members = [node for node in nodes.values() if direction == "reverse" or node.source == EMBEDDED]
+    # ``leader_count`` is None without a leader block, and 0 if a placeholder hides the list.
     listed = max([0, *(node.leader_count or 0 for node in members)])
     quorums_of_hidden_lists = [node.quorum for node in members if node.leader_count == 0]
 
@@ -63,13 +66,13 @@ def count_nodes(service: str, direction: str, sources: Sources, store: StoreRead
 def _is_before_first_hold(direction: str, store: StoreReading, nodes: Readings) -> bool:
     """Return whether a migration, a rehearsal or a rollback is about to stop a service that no run has stopped.
 
-    Only then are the nodes counted. A run that has stopped nodes has passed this check, or had its waiver, and to
-    refuse the next one would only keep the service down.
+    Only then are the nodes counted. Every unfinished run has passed this check at its beginning, or had its waiver. It
+    is repeated if that costs nothing, but not where a refusal might keep a stopped service down.
     """
-    if direction == "migrate" and store.state == ACTIVE:
-        starts_embedded = True
+    if direction == "migrate" and store.state == ACTIVE:  # A rehearsal has that direction too.
+        was_embedded = True
     elif direction == "reverse" and store.state == INVALIDATED:
-        starts_embedded = False
+        was_embedded = False
     else:
         return False  # The source has changed already. Or this is a rename, in which no node has a leader block.
 
@@ -82,13 +85,17 @@ def _is_before_first_hold(direction: str, store: StoreReading, nodes: Readings) 
             return False  # That run has held it.
         if not node.serves:
             return False  # That run may have stopped it.
-        if (node.source == EMBEDDED) != starts_embedded:
+        if (node.source == EMBEDDED) != was_embedded:
             return False  # It has been moved already.
     return True
 
 
 def _count_processes(node: NodeReading) -> int:
-    """Return for how many entries of a leader block the ``node`` stands: a workload for each pod, a host for one."""
+    """Return for how many entries of a leader block the ``node`` stands: a host for one, a workload for its replicas.
+
+    To count too many would hide a missing node. So these are only the replicas that it is set to have, which a run
+    stops.
+    """
     if node.voter is None:
         return 1  # Its file was not read. To count too few can only cause a refusal.
-    return Voter.from_data(node.voter).processes
+    return Voter.from_data(node.voter).processes  # ``voter`` is the node's part in the election.

@@ -6,6 +6,9 @@
 
 The plan asks before the stop, a step asks again with what it has read since, and a module asks before its effect. All
 of them ask here, so that they cannot differ.
+
+``fresh`` is always a timestamp that TimeLock has just issued to the run. ``backup`` is the bound at which the store was
+invalidated. The *final bound* is the one that a run has read, and recorded, after it had stopped all nodes.
 """
 
 from __future__ import annotations
@@ -43,7 +46,11 @@ def require_above_bound(fresh: int, bound: int, name: str = "bound") -> None:
 
 
 def is_below_final_bound(store: StoreReading) -> bool:
-    """Return whether the store's number is below the final bound on record. A bound never falls, so it was restored."""
+    """Return whether the store's number is below the final bound, if one is on record.
+
+    Neither clients nor runs lower a bound. So the store is from a backup, and its number does not cover what was
+    issued.
+    """
     return not covers(store.number, store.final_bound)
 
 
@@ -89,7 +96,8 @@ def _refuse_fallen_bound(bound: int, recorded: int) -> Refusal:
 def require_above_record(store: StoreReading, fresh: int | None) -> None:
     """Refuse to invalidate a bound that has fallen below a number on record, as in a restored backup.
 
-    Such a bound does not cover what was issued. That does no harm if TimeLock's ``fresh`` timestamp does.
+    Such a bound does not cover what was issued. That does no harm if TimeLock's ``fresh`` timestamp does. Equal is
+    enough here, since the run has used up ``fresh`` itself, and clients get only higher ones.
     """
     recorded = store.highest_on_record
     if not covers(max(store.number, fresh or 0), recorded):
@@ -100,12 +108,12 @@ def check_bound_is_highest(known: KnownNumbers, fresh: int | None, may_be_on_tim
     """Return a refusal if the store or its record shows that the bound does not cover every embedded timestamp.
 
     TimeLock is put above the bound, so a bound that has fallen would put it too low. ``may_be_on_timelock`` says that
-    nodes may have used TimeLock although the bound is live. ``fresh`` is TimeLock's next timestamp, if it was asked.
+    nodes may have used TimeLock although the bound is live. ``fresh`` is None if TimeLock was not asked.
     """
     is_live = known.state == ACTIVE
     bound = known.bound if is_live else known.backup
     if bound is None:
-        return None  # The store has never issued a timestamp, or is refused for its fault.
+        return None  # There is no bound to compare. ``require_usable`` refuses an effect on such a store.
 
     if is_live and not may_be_on_timelock:
         # Every timestamp in the store is an embedded one.
@@ -114,13 +122,13 @@ def check_bound_is_highest(known: KnownNumbers, fresh: int | None, may_be_on_tim
         # _punch may have TimeLock's timestamps, and is compared with TimeLock too.
         refusal = check_witnesses(bound, known.witnesses, fresh)
     else:
-        # _punch may have TimeLock's timestamps, which say nothing about the bound. ``check_timelock_is_highest``
-        # compares them once the store is invalidated.
+        # _punch may have TimeLock's timestamps, which say nothing about the bound. They are compared with TimeLock
+        # instead, before any node gets a permit for it (``require_switch``).
         refusal = check_witnesses(bound, known.without_punches().witnesses, fresh=None)
     if refusal:
         return refusal
 
-    # A live bound must cover all that runs have recorded. An invalidated one stays behind TimeLock's numbers.
+    # A live bound must cover all that runs have recorded. An invalidated one need only cover the final bound.
     recorded = max([0, *known.recorded.values()]) if is_live else known.recorded.get("bound", 0)
     if known.recorded and not covers(bound, recorded):
         return _refuse_fallen_bound(bound, recorded)
@@ -131,10 +139,12 @@ def check_timelock_is_highest(known: KnownNumbers, fresh: int, is_repair: bool =
     """Return a refusal if a TimeLock that has just issued ``fresh`` is not above all that the service has issued.
 
     It has then lost its data, or is another cluster, and would repeat timestamps. ``is_repair`` says that the run is
-    about to fast-forward it above the invalidated bound.
+    about to fast-forward it above the invalidated bound. A later step reads that back, and asks here again.
     """
     if known.state == ACTIVE:
-        return None  # It may be new. The run fast-forwards it above the live bound, which covers all.
+        # The run has yet to fast-forward TimeLock, which may be new. ``check_bound_is_highest`` checks the live bound,
+        # and this is asked again after the invalidation.
+        return None
 
     reached = fresh
     if known.state == INVALIDATED:
@@ -150,6 +160,7 @@ def check_timelock_is_highest(known: KnownNumbers, fresh: int, is_repair: bool =
             if not is_above(reached, witness.number):
                 return _refuse_timelock(f"{_describe(witness)}, but TimeLock's fresh timestamp is only {fresh}.")
 
+    # The record counts even if the store has no bound at all, as when its service began on TimeLock.
     earlier = known.recorded.get("fresh", 0)
     if not is_above(reached, earlier):
         found = f"TimeLock's fresh timestamp is {fresh}, but it gave an earlier run the timestamp {earlier}."
@@ -168,10 +179,11 @@ def _refuse_timelock(found: str) -> Refusal:
 
 
 def highest_of_rename(old: int, new: int, backup: int | None) -> int:
-    """Return the timestamp to compare with all that was issued, once nodes may have used both namespaces of a rename.
+    """Return the higher of a fresh timestamp of the ``old`` namespace and one of the ``new``, in an unfinished rename.
 
-    ``old`` and ``new`` are a fresh timestamp of each, and ``backup`` is the bound at which the store was invalidated.
+    Nodes may have used both. The caller gives the result to ``check_timelock_is_highest``, which refuses it unless it
+    is above all that the store and its record show.
     """
     if not is_above(old, backup or 0):
-        return old  # That namespace has lost its data. Its low number gets the run refused, as it must.
+        return old  # It is not even above the invalidated bound, so TimeLock has lost data. ``new`` must not hide that.
     return max(old, new)  # Either may have issued the highest timestamp.

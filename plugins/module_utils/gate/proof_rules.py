@@ -8,11 +8,12 @@ A proof is what a probe returns when its check has passed. proofs.py lists all k
 
 - ``hold``: a node cannot start;
 - ``process``: its process is gone;
-- ``sessions``: nobody is connected to the store;
+- ``sessions``: nobody is connected to the store, by a check that covered all its hosts;
 - ``kvs_sockets``: nothing on a node's host is connected to the store;
 - ``timelock``: a namespace has issued this ``fresh_timestamp``.
 
-A proof that finds nothing says with ``seen_before`` whether the same probe found the node while it ran.
+A proof that finds nothing says with ``seen_before`` whether the same probe found the node while it ran. A check that
+fails gives no proof, and fails its step. ``Proofs.offline`` is the list of all proofs that an effect was given.
 """
 
 from __future__ import annotations
@@ -20,8 +21,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..identity import Identity, later_identity
-from ..proofs import NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age, name_of
+from ..identity import Identity, require_same_store
+from ..proofs import KVS_SOCKETS, NAME_NODES, NODE_KINDS, ONE_RUN, SESSIONS, TAKE_AGAIN, Guard, Stamp, age, name_of
 from ..readings import BoundReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
 from .numbers import require_above_bound
@@ -50,19 +51,28 @@ class Proofs(NamedTuple):
     def of_run(cls, seen: Observations, guard: Guard, now: Stamp) -> Proofs:
         """Return the proofs that were taken under the lock of ``guard``, for the nodes that they show stopped.
 
-        Any other proof is dropped. Another run has had the lock since it was taken, and may have started the node.
+        Any other proof is dropped, since another run may have started the node after it. Age, order and the hold are
+        judged by whoever uses these proofs. A node without a proof does not become HELD, so rule 3 answers for it.
         """
         given = [proof for proof in (*seen.proofs, seen.timelock_proof) if proof]
         own = [proof for proof in given if (proof.get("run_id"), proof.get("epoch")) == (guard.run_id, guard.epoch)]
         timelock = seen.timelock_proof if seen.timelock_proof in own else None
-        proofs = cls((), own, timelock, seen.accept_unproven, seen.max_proof_age, now)
+        proofs = cls(
+            nodes=(),
+            offline=own,
+            timelock=timelock,
+            accept_unproven=seen.accept_unproven,
+            max_age=seen.max_proof_age,
+            now=now,
+        )
         stopped = [name for name in seen.nodes if proofs.find("process", name)]
         return proofs._replace(nodes=stopped)
 
     def find(self, kind: str, node: str | None = None) -> Proof | None:
-        """Return the last proof of a ``kind``, for a ``node`` or else for anybody. It is not judged yet.
+        """Return the last proof of a ``kind``; None if there is none. If a ``node`` is named, it must be that node's.
 
-        A check that was repeated replaces the earlier one.
+        The proofs are in the order in which they were taken, so a repeated check replaces the earlier one. The caller
+        judges whether it counts.
         """
         for proof in reversed(self.offline):
             if proof.get("kind") == kind and node in (None, proof.get("node")):
@@ -72,16 +82,18 @@ class Proofs(NamedTuple):
     def find_guard(self) -> Guard | None:
         """Return the lock under which all these proofs were taken; None if there are none. Refuse a mix of runs.
 
-        The store applies the effect only while that lock is still held (rule 1).
+        The store applies the effect only while that lock is still held (rule 1). A user's own task may have waived all
+        proofs. The store then applies its effect only while no run has the lock (``require_guard``).
         """
         if self.timelock:
             return guard_of([self.timelock, *self.offline])
         return guard_of(self.offline)
 
     def follows_holds(self, taken: Stamp, node: str | None = None) -> bool:
-        """Return whether the time ``taken`` is after the hold of a ``node``, or else after that of every node.
+        """Return whether the time ``taken`` is no earlier than each proved hold; if a ``node`` is named, than its own.
 
-        A node could still start before its hold, so an earlier observation does not cover it.
+        A node could still start before its hold, so an earlier observation does not cover it. This judges only the
+        order. A node that has no hold is refused by ``require_offline``, or by rule 3.
         """
         names = [name for name in self.nodes if node in (None, name)]
         holds = [hold for name in names if (hold := self.find("hold", name))]
@@ -89,7 +101,10 @@ class Proofs(NamedTuple):
 
 
 def _is_at_or_after(moment: Stamp, other: Stamp) -> bool:
-    """Return whether a ``moment`` is not before the ``other``, by the controller's clock that nobody can set."""
+    """Return whether a ``moment`` is not before the ``other``, by the seconds since the controller's boot.
+
+    Nobody can set that clock. A run makes all its stamps on one controller, and ``check_age`` refuses another's.
+    """
     return moment["boot"] >= other["boot"]
 
 
@@ -153,7 +168,7 @@ def expire_readings(seen: Observations, now: Stamp) -> Readings:
 def find_first_reading(store: StoreReading, seen: Observations) -> BoundReading | None:
     """Return the run's earliest reading of the bound after which nobody has taken a block; None if there is none.
 
-    Whoever has the last block took it before that reading. So any later check can find that client, if it still lives.
+    Whoever has the last block took it before that reading. So a later check sees that client if it is connected.
     """
     current = [reading for reading in seen.bounds if not store.has_moved_from(reading.number)]
     return min(current, key=lambda reading: reading.taken["boot"], default=None)
@@ -227,24 +242,26 @@ def require_after_holds(proof: Proof, proofs: Proofs) -> None:
 
 
 def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
-    """Rule 4: return the proofs that nobody had a session at the store with this ``identity`` after the holds.
+    """Rule 4: return the proof that the store had no session after the holds, or each node's that it had no connection.
 
-    A client that lives is connected to its store. So these proofs find a process that the nodes' own probes missed.
+    Refuse if those are missing without a waiver, old, or of another store than that with this ``identity``.
+    A client keeps connections to its store. So these proofs find a process that the probes for processes have missed.
     """
-    # Where the store cannot show its sessions, each node's own sockets stand in for them.
-    has_only_sockets = proofs.find(UNCONNECTED) and not proofs.find(SERVICE_KIND)
+    # A store that cannot show its sessions gives no proof of them. Each node's own sockets then stand in. They cover no
+    # other host, so ``require_no_hidden_service`` also refuses if the nodes that they leave out could elect a leader.
+    has_only_sockets = proofs.find(KVS_SOCKETS) and not proofs.find(SESSIONS)
     if proofs.nodes and has_only_sockets:
-        of_sockets = require_each(proofs, UNCONNECTED)
+        of_sockets = require_each(proofs, KVS_SOCKETS)
         for proof in of_sockets:
             require_after_holds(proof, proofs)
         return of_sockets
 
-    of_sessions = require_proof(proofs, SERVICE_KIND)
+    of_sessions = require_proof(proofs, SESSIONS)
     if of_sessions is None:
         return []  # The operator has waived it.
 
     # The sessions of another store, or of this one before a failover, say nothing about its clients now.
-    later_identity(of_sessions.get("kvs_identity") or {}, identity)
+    require_same_store(of_sessions.get("kvs_identity") or {}, identity)
     require_after_holds(of_sessions, proofs)
     return [of_sessions]
 
@@ -252,13 +269,14 @@ def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
 def require_offline(proofs: Proofs, store: StoreReading) -> None:
     """Rule 4: refuse unless each node is proved held, gone and unconnected, by probes that have seen it run.
 
-    An old process would go on issuing timestamps from memory, whatever is done to the store.
+    An old process would go on issuing timestamps from memory, whatever is done to the store. A waiver replaces a
+    missing proof. The waiver, or a confirmation of that node, also replaces having seen it run.
     """
     if not proofs.nodes and not proofs.accept_unproven:
         # With no node named, every check below would pass.
         raise Refusal("proof-missing", "The option nodes is empty, so no node is known to be stopped.", NAME_NODES)
 
-    of_nodes = require_each(proofs, *NODE_KINDS)
+    of_nodes = require_each(proofs, *NODE_KINDS)  # Those are ``hold`` and ``process``.
     of_connections = require_unconnected(proofs, store.identity)
     for proof in (*of_nodes, *of_connections):
         if not is_probe_trusted(proof, proofs, store):
@@ -271,8 +289,10 @@ def is_probe_trusted(proof: Proof, proofs: Proofs, store: StoreReading) -> bool:
         return True  # It has found the hold itself, and does not rest on finding nothing.
     if proof.get("seen_before"):
         return True  # The same probe found the node while it ran.
-    if proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ()):
-        return True  # A run saw the node's connections. The node forgets that when it is released; the record does not.
+    if proof["kind"] == KVS_SOCKETS and proof["node"] in store.record.get("sessions_seen", ()):
+        # The same, by the record: a run has seen this node's connections. ``seen_before`` comes from the node's marker,
+        # which is gone once somebody has released the node.
+        return True
 
     # No probe bears it out, so only the operator's word can.
     return _is_confirmed_down(proof, store) or bool(proofs.accept_unproven)
@@ -292,6 +312,7 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
     """Rule 5: return the proof that TimeLock has lately issued a timestamp ``above`` a number; or refuse.
 
     TimeLock never goes back, so all its later timestamps are above that number too. No waiver replaces this proof.
+    The caller checks that it is of the right namespace (``require_above``).
     """
     proof = proofs.timelock
     if not proof:
@@ -303,6 +324,6 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
 
     require_above_bound(fresh, above)
     _require_recent(proof, proofs)
-    # A proof that was taken for another store is about another service's namespace.
-    later_identity(proof.get("kvs_identity") or {}, identity)
+    # A proof that names another store, or none, may be about another service's namespace.
+    require_same_store(proof.get("kvs_identity") or {}, identity)
     return proof

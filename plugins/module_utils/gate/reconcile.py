@@ -43,7 +43,9 @@ def get_trusted_entry(store: StoreReading, nodes: Readings) -> Mapping[str, Any]
 def get_recorded_sources(store: StoreReading, entry: Mapping[str, Any]) -> Mapping[str, str]:
     """Return the source of each node on record, from the trusted ``entry``.
 
-    Without one, the record's other fields say how the last run has ended. A node that they leave open is UNKNOWN.
+    The caller gives an empty ``entry`` if the real one may lack a write. The sources are then inferred from the
+    record's other fields: each node is where a finished run has left the service, or UNKNOWN if the last run is
+    unfinished. So no node is forgotten, and none counts as held.
     """
     return entry.get("nodes") or infer_sources(store)
 
@@ -56,11 +58,13 @@ def list_confirmed(store: StoreReading, nodes: Readings, named: Iterable[str], r
     entry = get_trusted_entry(store, nodes)
     confirmed = set(named)
 
-    # The reason for a waiver confirms a node that has left the inventory, but only if it has that node's whole name.
+    # Earlier releases had only the waiver for this. So its reason still confirms a node that has left the inventory,
+    # if it has that node's whole name.
     unlisted = set(get_recorded_sources(store, entry)) - set(nodes)
     confirmed |= unlisted.intersection(_NODE_NAME.findall(reason or ""))
 
-    # A confirmation lasts until the unfinished run ends, unless a run may have started the node since.
+    # A confirmation lasts until the unfinished run ends, unless a run may have started the node since. A run starts
+    # only nodes on record, and removes their marker first.
     if store.unfinished:
         for name in entry.get("confirmed_down", ()):
             has_left_record = name not in entry["nodes"]
@@ -82,11 +86,14 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
     entry = get_trusted_entry(store, nodes)
     recorded = dict(get_recorded_sources(store, entry))
     if not entry:
+        # A migration that has invalidated its final bound had proved all its nodes stopped. They are not UNKNOWN then,
+        # but at most on its namespace.
         recorded.update(infer_handed_over(store))
 
     used = find_used_sources(store, entry, recorded, nodes)
     adopted = find_adopted_namespace(store, nodes, used)
     if adopted:
+        # The operator vouches with timelock_adopt_namespace that this namespace has the service's counter.
         used = [adopted]
     # A namespace on record is not the service's counter if it is on another cluster, or another one was adopted.
     do_namespaces_count = is_same_cluster and not adopted
@@ -115,12 +122,13 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
 def _list_retired(store: StoreReading, sources: Mapping[str, str], inventory: Collection[str]) -> list[str]:
     """Return the embedded nodes that have left the ``inventory``, and now count as unknown clients.
 
-    Rule 3 ignores them. That is safe, because the store shows the sessions of an embedded node that lives (rule 4),
-    and refuses its start once it is invalidated.
+    Rule 3 ignores them, so that a machine which was scrapped long ago blocks no run. The rules for unknown clients
+    cover them instead: their sessions block a change of the source (rule 4), a block that they take blocks a restore
+    (rule 6), and an invalidated store refuses their start.
     """
     unlisted = [name for name, source in sources.items() if source == EMBEDDED and name not in inventory]
 
-    # A rollback's write may land late, so its store may be live although it was read as invalidated.
+    # A killed rollback's write that makes the bound live may land late, after the store was read as invalidated.
     may_be_live = store.is_live or store.unfinished == "reverse"
     if store.unfinished and may_be_live:
         # The unfinished run has begun with these nodes, and the store would still serve them. They must be stopped.
@@ -132,7 +140,8 @@ def _list_retired(store: StoreReading, sources: Mapping[str, str], inventory: Co
 def _collect_voters(store: StoreReading, on_record: Iterable[str], nodes: Readings) -> dict[str, Mapping[str, Any]]:
     """Return each node's part in the election: as it was read now, or else as the record remembers it.
 
-    Rule 6 counts a node that was not read, since it may still run with its last known leader block.
+    Rule 6 counts a node that was not read, since it may still run with its last known leader block. Even an entry
+    that may lack a write has that, since the last known block is the best that there is.
     """
     read = {name: node.voter for name, node in nodes.items() if node.voter}
     machines_read = {voter["machine"] for voter in read.values()}
@@ -142,7 +151,8 @@ def _collect_voters(store: StoreReading, on_record: Iterable[str], nodes: Readin
     for name in on_record:
         if name not in earlier:
             continue
-        # A node that has only got another name in the inventory would otherwise count as its own twin.
+        # A node that has only got another name in the inventory would otherwise count as its own twin. It is known
+        # by its ``machine``, the host's address.
         is_renamed = name not in nodes and earlier[name]["machine"] in machines_read
         if not is_renamed:
             remembered[name] = earlier[name]
@@ -167,8 +177,10 @@ def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | N
         return UNKNOWN  # No run has accounted for this node.
 
     if store.unfinished:
-        return recorded  # Between a run's beginning and its end, only runs may move a node, and they record it first.
+        # Runs record a node's source before they move it. That nobody else does so during a run is a known limit.
+        return recorded
 
+    # The service was last known on the store, by the record or by what this run has found, and yet that is invalidated.
     was_embedded = EMBEDDED in used or EMBEDDED in store.entry.get("used", ())
     if store.state == INVALIDATED and was_embedded:
         return UNKNOWN  # Somebody has migrated the store outside any run, so the record has missed what the nodes did.
@@ -176,9 +188,9 @@ def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | N
     if node.source:
         return recorded  # Its file was read, and ``_place_by_reading`` compares that with the record.
 
-    # Its file was not read. Once a run has ended, anybody may give a node that it has left behind the file of the
-    # others, and start it. So a HELD one no longer counts as stopped. If it has kept an embedded file instead, an
-    # invalidated store refuses its start, and its sessions would give an old process away (rule 4).
+    # Its file was not read, and the last run has finished without it. Anybody may since have given it the file of the
+    # others, and started it. So it counts as on their source, and no longer as stopped. It is on no other: a run
+    # finishes a move only if no node can be on the old source, and an invalidated store refuses an embedded file.
     is_left_behind = recorded in (HELD, EMBEDDED) or (recorded == UNKNOWN and not store.is_live)
     if is_left_behind:
         return _get_source_in_use(store, used)
@@ -190,13 +202,14 @@ def _place_by_reading(store: StoreReading, used: Sequence[str], recorded: str, n
     if _may_start_with_unread_file(store, node):
         return UNKNOWN
 
-    # No run has proved this node stopped, though the store is invalidated. It may live on its old block, or somebody
-    # may have moved it.
+    # If the record still says EMBEDDED after the invalidation, no run has proved this node stopped. It may live on its
+    # old block, or somebody may have moved it.
     is_overtaken = recorded == EMBEDDED and _has_service_left_store(store)
     expected = UNKNOWN if is_overtaken else recorded
 
     if node.source is None:
         return expected  # Its file was not read, so the record speaks for it.
+    # The first comes from the node's file, and the second from its marker. Either shows a hold.
     if node.is_held or node.is_held_and_down:
         return _place_held_node(store, used, expected, node, node.source)
     if node.source == EMBEDDED and _has_service_left_store(store):
@@ -219,19 +232,19 @@ def _may_start_with_unread_file(store: StoreReading, node: NodeReading) -> bool:
         return False
     if not node.has_no_file:
         return True
-    # A node without any file cannot start. But it may still run with the file that it had, and during an unfinished
-    # run the file may be gone only for a moment.
+    # Its file could not be read because it is gone, so it cannot start. But a process may still run with the file that
+    # it had. And an unfinished run may have saved or staged one there, which a delayed command could put in place.
     return node.is_running or bool(store.unfinished)
 
 
 def _can_serve(store: StoreReading, source: str) -> bool:
-    """Return whether a node that starts with a file for this ``source`` gets timestamps from it.
+    """Return whether the ``source`` would give timestamps to a node that starts with a file for it.
 
-    If it does not, the file does not explain a running process. That process may be older, and on any source.
+    If it would not, the file does not explain a running process. That process may be older, and on any source.
     """
     if source == EMBEDDED:
         return store.is_live
-    return True  # A namespace cannot be invalidated, and serves whoever asks.
+    return True  # A namespace serves whoever asks. Even a node that a closed store keeps waiting counts as on it.
 
 
 def _place_held_node(
@@ -240,6 +253,9 @@ def _place_held_node(
     """Return where a ``node`` may be that has a hold in place of its file. Its saved file names ``saved_source``.
 
     A hold alone never makes a node HELD on record. Only this run's own proof of the stop does that (rule 2).
+
+    ``is_held`` and ``is_down`` say that some hold is in place, and that no process runs. ``is_held_and_down`` says
+    more: the hold is also byte for byte the one that a run has made.
     """
     # An embedded file on an invalidated store is the only one with which a node cannot serve.
     can_serve = _can_serve(store, saved_source)
@@ -251,9 +267,10 @@ def _place_held_node(
         # a permit, and which would serve it, would be among the used ones.
         return saved_source
 
-    # This is the stronger reading: it has no process, and nobody has touched the hold since a run made it.
     if node.is_held_and_down:
-        return recorded  # Nothing has happened to it since, but an earlier run's delayed start may still reach it.
+        # Nothing has happened to it since its hold, so its entry stays. If an earlier run gave it a permit, which a
+        # delayed start may still use, the entry names that source already.
+        return recorded
 
     # A process may have outlived the hold, or have started while somebody had lifted it.
     if not can_serve:
@@ -271,31 +288,38 @@ def _place_embedded_node_of_invalidated_store(
     The store gives it no new block. So it is a danger only if it still has one from before the invalidation.
     """
     if node.is_absent and node.is_down:
-        return HELD  # No run can hold it, but it has no process, and the store refuses its start as a hold would.
+        # This is the one exception to rule 2. The node was read and has no process, but no run can write to its disk
+        # (``is_absent``), so none can hold it. The invalidated store refuses its file just as a hold would. After a
+        # rollback it can start again, but only on the source that all others have then.
+        return HELD
 
-    # In these two cases a run has stopped the node and moved it to TimeLock, and the embedded file came later. It has
-    # no block, and is at most on the source that the run gave it.
+    # A run gives a node its file for TimeLock only after it has proved the node stopped. If the embedded file came
+    # after that, the node has no block. At most a process with the file for TimeLock still runs.
     if node.is_reverted:
-        return _get_source_in_use(store, used)  # It is a workload, and its Secret shows both events.
+        # It is a workload. A run has noted in the cluster that it gave it that file, and a deployment replaced it.
+        return _get_source_in_use(store, used)
     is_moved_on_record = list(used) == [recorded] and not store.unfinished
     if node.was_on_timelock and is_moved_on_record:
-        return _get_source_in_use(store, used)  # The node and the record of a finished run both say so.
+        # A host's note does not say when the embedded file came. So a finished run must also have it on record on the
+        # namespace in use.
+        return _get_source_in_use(store, used)
 
-    return UNKNOWN
+    return UNKNOWN  # It may never have been stopped.
 
 
 def _place_free_node(store: StoreReading, recorded: str, node: NodeReading, file_source: str) -> str:
     """Return where a ``node`` may be that is not held, and whose file names ``file_source``.
 
-    A process reads its file only when it starts. So the file counts only if no process with an earlier file can live.
+    A process reads its file only when it starts. So a file that differs from the record counts only if nothing suggests
+    that a process with an earlier file lives.
     """
     if recorded == file_source:
-        return file_source  # The record and the file agree.
+        return file_source  # The record covers an older process, and the file a newer one. Both name this source.
 
     if not _can_serve(store, file_source):
-        return UNKNOWN
+        return UNKNOWN  # The store refuses that file, so a process that runs has had another.
     if node.may_use_former_file:
-        return UNKNOWN  # Its process is older than its file, and nothing shows that it uses TimeLock.
+        return UNKNOWN  # Its file is for TimeLock, but its process is older, and has no connection there.
     if len(list_namespaces([recorded, file_source])) > 1:
         return UNKNOWN  # It was on another namespace, and no probe can tell which of the two a process uses.
     return file_source

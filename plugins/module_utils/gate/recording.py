@@ -20,8 +20,9 @@ from .proof_rules import Proofs, is_probe_trusted
 
 
 def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: Stamp) -> Sources:
-    """Return the record of the nodes, with what the run of ``guard`` has proved since, or has lost sight of."""
-    # If the store has lost this run's entry, the run begins again from what it has read.
+    """Return the record of the nodes, with the stops that the run of ``guard`` has proved, and with its failures."""
+    # If a failover has lost this run's entry, the run begins again from what it has read. That the inventory names the
+    # TimeLock cluster on record is then one of the plan's checks that the gate trusts.
     recorded = Sources.of_run(store, guard) or begin(store, seen, is_same_cluster=True)
     proofs = Proofs.of_run(seen, guard, now)
 
@@ -32,7 +33,11 @@ def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: S
 
 
 def list_proved_stopped(proofs: Proofs, store: StoreReading) -> list[str]:
-    """Return the nodes that are proved to have no process, and to be unable to start one."""
+    """Return the nodes that are proved to have no process, and to be unable to start one.
+
+    One call on the node gives both proofs, and it holds first. Their age does not matter for the record, since no run
+    ends a hold without a permit. ``require_offline`` judges the age before the source changes.
+    """
     stopped = []
     for name in proofs.nodes:
         gone = proofs.find("process", name)
@@ -50,12 +55,14 @@ def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: 
     entries = {name: sources.permitted.get(name, HELD) for name in stopped}
     updated = sources._replace(nodes={**sources.nodes, **entries})
 
-    if _has_no_namespace_served(sources, store, nodes, stopped):
+    if _is_timelock_proved_unused(sources, store, nodes, stopped):
         return updated._replace(used=[EMBEDDED])  # A rollback then needs no last timestamp of TimeLock.
     return updated
 
 
-def _has_no_namespace_served(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> bool:
+def _is_timelock_proved_unused(
+    sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]
+) -> bool:
     """Return whether the store is invalidated, and it is proved that no node has taken a timestamp from TimeLock.
 
     The invalidated bound is then still above every timestamp of the service.
@@ -68,6 +75,8 @@ def _has_no_namespace_served(sources: Sources, store: StoreReading, nodes: Readi
         return False  # A node may start at any moment.
 
     # Every node must show it, also one that the operator has confirmed to be down: it may have served before it died.
+    # Only a retired one need not, since it left the inventory as an embedded node. A node shows it if it is proved
+    # stopped, its file is embedded, and it has no note that a run ever gave it one for TimeLock.
     must_show = {*sources.nodes, *sources.confirmed_down} - set(sources.retired)
     never_moved = {name for name, node in nodes.items() if node.is_held_and_down and not node.was_on_timelock}
     return must_show <= never_moved.intersection(stopped)
@@ -96,14 +105,16 @@ def _update_bounds(before: Sources, after: Sources, store: StoreReading, seen: O
     ``own_bound`` may be the nodes' own. ``is_foreign`` says that an unknown client has one, and may still live.
     """
     if not store.is_live:
-        # Nobody can take a block, so there is none to remember. ``bound`` goes above all that is known. A rollback
-        # makes the store live above that too. A restored backup would be below it, and no node then starts (rule 5).
+        # These fields only guard starts on a live bound, so they are cleared. Rule 4 has dealt with old blocks before
+        # the invalidation. ``bound`` becomes the lowest number that a rollback can set, one above all that is known. If
+        # a backup makes the store live below that, no node starts (rule 5).
         return after._replace(bound=store.highest + 1, own_bound=0, is_foreign=False)
 
     if second_service.is_client_gone(store, seen, proofs.now):
         return after.with_bound_explained(store.number)  # Whoever has taken a block can no longer use it.
     if second_service.is_noted_behind_fence(store):
-        # The client is locked out, and is on record as ``fenced_service``. That keeps the fence up in place of these.
+        # The fence locks that client out, and the record has it as ``fenced_service``. That field allows no start until
+        # the operator says that the client has ended. So the two bounds need not remember its block.
         return after.with_bound_explained(store.number)
 
     updated = after._replace(own_bound=second_service.find_own_bound(before, after, store, seen, proofs))
@@ -117,9 +128,10 @@ def _update_bounds(before: Sources, after: Sources, store: StoreReading, seen: O
 
 
 def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> None:
-    """Refuse a write that turns one entry on the nodes into another, if that breaks what a later run relies on.
+    """Refuse a write of the entry on the nodes that forgets a node, takes a permit back, or permits a second source.
 
-    Every write of the record comes by here, whoever has made the entry.
+    Every write of the record comes by here, also a user's own. It sees only the entry ``before`` and ``after``, so the
+    proofs behind a HELD are judged earlier, by ``decide_write``.
     """
     nodes = after.get("nodes", {})
     permitted = after.get("permitted", {})

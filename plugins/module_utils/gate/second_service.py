@@ -12,13 +12,17 @@ The record has two numbers (locking.py) that tell when a block was taken, and so
     above ``own_bound``       foreign      only if that check also has no gap, or the operator confirms the client down
 
 Mostly an election during the stop has taken a block that is in doubt. The nodes were held when a foreign one was taken.
+The *final bound* is the one that a run has read, and recorded, after it had stopped all nodes.
+
+These rules catch a client by its block. Where a block may well be the nodes' own, they give way, so that an ordinary
+election keeps no service down. Rule 4 still checks the sessions before the source changes.
 """
 
 from __future__ import annotations
 
 import re
 
-from ..proofs import SERVICE_KIND, Stamp
+from ..proofs import SESSIONS, Stamp
 from ..readings import NOT_READ, Observations, Readings, StoreReading
 from ..refusal import CODES, Refusal
 from ..sources import EMBEDDED, UNKNOWN, Sources
@@ -44,20 +48,22 @@ def may_nodes_serve(sources: Sources, nodes: Readings) -> bool:
     """
     may_run = list_nodes_that_may_run(sources, nodes)
     if 2 * len(may_run) < len(nodes):
-        return False  # A minority elects no leader.
+        return False  # Fewer than half elect no leader. Half may, since the inventory can have nodes beyond the list.
 
-    # That nodes were not read explains no block. One must be seen to serve, or have this run's permit to start.
+    # Unread nodes are not enough. One must be seen to serve, or have this run's permit to start.
     return any(name in sources.permitted or nodes.get(name, NOT_READ).serves for name in may_run)
 
 
 def may_nodes_elect(sources: Sources, nodes: Readings) -> bool:
     """Return whether enough embedded nodes are free to elect a leader, if somebody starts them.
 
-    Only a leader takes a block. So if they are too few, a new block is an unknown client's.
+    Only a leader takes a block. So if they are too few, a new block is an unknown client's. A node that was not read
+    counts as free. The block is then in doubt, and another client's session still blocks a start.
     """
     free = []
     for name, source in sources.nodes.items():
         node = nodes.get(name, NOT_READ)
+        # It has no process, and either its hold is untouched, or its marker shows that no run has released it.
         is_seen_held = node.is_held_and_down or (node.has_marker and node.is_down)
         is_still_held = is_seen_held and name not in sources.permitted
         if source in (EMBEDDED, UNKNOWN) and not is_still_held:
@@ -69,13 +75,17 @@ def may_nodes_elect(sources: Sources, nodes: Readings) -> bool:
 
 
 def _find_smallest_quorum(sources: Sources) -> float:
-    """Return the fewest votes with which any node on record becomes leader, and so takes a block."""
+    """Return the fewest votes with which any node on record becomes leader, and so takes a block.
+
+    Too low a result leaves a foreign block in doubt. Too high a one calls the nodes' own block foreign, which only
+    costs a confirmation.
+    """
     # A node without a leader block needs only itself.
     quorums = [voter.block.quorum if voter.block else 1 for voter in sources.list_voters(sources.nodes)]
     is_known = quorums and all(quorums)
     if is_known:
         return min(quorums)
-    return len(sources.nodes) / 2  # The client insists that a quorum is a majority, so fewer than half never suffice.
+    return len(sources.nodes) / 2  # A quorum is hidden. AtlasDB insists on a majority, so half the nodes is the guess.
 
 
 def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> int:
@@ -85,21 +95,23 @@ def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: O
     unknown client's. One up to it is at most in doubt, so that a session of another client still blocks a start.
     """
     if not has_foreign_block(before, store):
-        return store.number  # No block was taken above ``before.own_bound``.
+        return store.number  # Nothing points to another client, so the present bound is the nodes' own.
     if not may_nodes_elect(before, seen.nodes):
-        return before.own_bound  # The nodes were held all the time, so the new block is not theirs.
+        return before.own_bound  # Too few were free for an election, so the new block is not theirs.
     if may_nodes_elect(after, seen.nodes):
         return store.number  # They are still free, so it may be.
 
     # The nodes have been stopped since the record was written. The block is theirs only if it is from before that.
     # ``store.punched`` is when a client last wrote a timestamp of that block into _punch, by its own clock. A proof of
-    # a stop has the time by that node's clock. If a node lacks one, the punch may be its own, and counts as no later.
+    # a stop has the time by that node's clock. If a node lacks one, the punch may be its own, and the block stays
+    # in doubt.
     stops = [proofs.find("process", name) or {} for name in after.nodes]
     last_stop = max(stop.get("clock") or store.punched for stop in stops)
     if store.punched > last_stop:
         return before.own_bound  # Somebody has used the block after the last node had stopped.
 
     # The nodes took nothing after their holds, so the first bound that was read after those covers their blocks.
+    # Without such a reading nothing dates the block, and it stays in doubt.
     read_after_holds = [reading.number for reading in seen.bounds if proofs.follows_holds(reading.taken)]
     return min([store.number, *read_after_holds])
 
@@ -108,9 +120,10 @@ def has_foreign_block(sources: Sources, store: StoreReading) -> bool:
     """Return whether the live bound has a block that the record does not put down to the service's own nodes.
 
     A yes keeps embedded nodes from starting, and the service from leaving the store, until that client is shown gone.
+    While the nodes are free to take blocks, each write of the record first moves ``own_bound`` up (``find_own_bound``).
     """
     if not store.is_live:
-        return False  # The source has changed, and rule 4 has shown that no client was left.
+        return False  # An invalidated store gives out no blocks. Earlier ones are the concern of rule 4.
     if sources.is_foreign:
         return True  # A run has found an unknown client, and none has shown since that it is gone.
     if not sources.own_bound:
@@ -138,15 +151,16 @@ def has_unexplained_block(sources: Sources, store: StoreReading, nodes: Readings
     if is_explained_up_to_final_bound:
         return True  # So it was taken after a run had read the final bound, when all nodes had stopped.
 
-    # It was taken during the stop. An election then mostly takes one and issues nothing from it, so it counts only if
-    # _punch shows it in use, or was not read. A client that has not yet written there is a known limit.
+    # It is not foreign, so it is from before all nodes were held. An election during the stop mostly takes one and
+    # issues nothing from it. So it counts only if _punch shows it in use, or was not read. A client that has not yet
+    # written there is a known limit.
     return store.may_have_punch_above(sources.bound)
 
 
 def name_client(store: StoreReading) -> str:
     """Return the name by which the operator confirms that whoever has taken the last block is down.
 
-    It contains the bound. So no confirmation can be given in advance, or cover a client that takes a later block.
+    It contains the bound. So a confirmation stops counting as soon as another block is taken.
     """
     return re.sub(r"[^\w.-]", "_", f"{store.record.get('service')}-client-{store.number}")
 
@@ -165,8 +179,8 @@ def _list_gaps(store: StoreReading, seen: Observations) -> list[str]:
     if store.is_fenced:
         gaps.append("The fence hides a client with the old login.")
 
-    # A check that found no node while they ran may look in the wrong place. One gap is enough for the decision, so
-    # this is said only if there is no other.
+    # ``sessions_seen`` lists the nodes whose sessions a run has seen. If a run has looked and seen none, the check may
+    # look in the wrong place. The field is missing until a run has looked. One gap decides, so this comes last.
     has_never_seen_node = store.record.get("sessions_seen") == []
     if has_never_seen_node and not gaps:
         gaps.append("No check has ever shown a node's session.")
@@ -187,10 +201,10 @@ def is_client_gone(store: StoreReading, seen: Observations, now: Stamp) -> bool:
 def find_second_service(sources: Sources, store: StoreReading, seen: Observations) -> Refusal | None:
     """Return a refusal if the sessions, as they were read, leave room for an unknown client with a block.
 
-    Their age is not judged here: ``check_second_service`` adds that before a node may start.
+    Whether they were read at all, and lately, is not judged here. ``check_second_service`` adds that before a start.
     """
     if not has_unexplained_block(sources, store, seen.nodes):
-        return None  # Another client that has taken no block issues no timestamps.
+        return None  # No block points to an unknown client. A session alone may be a harmless one, such as monitoring.
 
     if seen.sessions.clients:
         return _refuse_connected_client(sources, store, seen)
@@ -242,12 +256,13 @@ def check_second_service(sources: Sources, store: StoreReading, seen: Observatio
 
 
 def require_no_hidden_service(sources: Sources, store: StoreReading, proofs: Proofs) -> None:
-    """Refuse to leave a live bound while a client that no proof covers may have a block of it.
+    """Refuse to leave a live bound while a foreign block is on record, or unknown nodes could have elected a leader.
 
-    That client would not notice the change, and would go on issuing timestamps from memory.
+    Such a client would not notice the change, and would go on issuing timestamps from memory. A block that is only in
+    doubt passes, since the caller has proved that no client is connected (rule 4).
     """
     if not store.is_live:
-        return  # The bound has been left already, and this was asked then.
+        return  # The store is invalidated already, so there is no live bound to leave.
     if store.is_fenced:
         return  # The fence locks such a client out of the data.
 
@@ -255,24 +270,25 @@ def require_no_hidden_service(sources: Sources, store: StoreReading, proofs: Pro
         found = f"A client has moved the bound to {store.number} while the nodes were held, and may still run."
         raise Refusal(SECOND_SERVICE_CODE, found, None, UNKNOWN_CLIENT)
 
-    # The store's sessions cover every client. Without them or a waiver, the proofs cover only the known nodes.
-    if not proofs.find(SERVICE_KIND) and not proofs.accept_unproven:
+    # A proof of the sessions covers other hosts too. Without it or a waiver, the proofs cover only the known nodes.
+    if not proofs.find(SESSIONS) and not proofs.accept_unproven:
         _require_no_quorum_unchecked(sources)
 
 
 def _require_no_quorum_unchecked(sources: Sources) -> None:
     """Refuse if a leader block names so many nodes beyond the known ones that those could elect a leader themselves.
 
-    Fewer than a quorum issue no timestamps, so they need no proof.
+    Fewer than a quorum issue no timestamps, so they need no proof. This only counts, and compares no names.
     """
     voters = sources.list_voters(name for name in sources.nodes if name not in sources.retired)
+    # A node that is confirmed to be down counts as one, if no run has read its leader block and so counted it above.
     confirmed_only = set(sources.confirmed_down) - set(sources.voters)
     covered = sum(voter.processes for voter in voters) + len(confirmed_only)
 
     for voter in voters:
         block = voter.block
         if not block or not block.quorum:
-            continue  # It names no other node, or its quorum is not known.
+            continue  # There is no block, or nothing to count in it. The plan says that it could not check that.
         unchecked = block.size - covered
         if unchecked >= block.quorum:
             raise Refusal("proof-missing", f"The leader block has {block.size} nodes, but only {covered} were checked.")
@@ -282,6 +298,7 @@ def check_fenced_service(store: StoreReading) -> Refusal | None:
     """Rules 4 and 6: return a refusal while the record notes a second timestamp service behind the fence.
 
     No run can see whether that client still lives. If it does, it goes on from memory once its login works again.
+    The operator clears the note by the sentence that this refusal asks for: ``decide_write`` then removes it.
     """
     evidence = store.record.get("fenced_service")
     if not evidence:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ..bound import INVALIDATED
-from ..proofs import SERVICE_KIND, TAKE_AGAIN
+from ..proofs import SESSIONS, TAKE_AGAIN
 from ..readings import NOT_READ, Observations, Readings, StoreReading
 from ..refusal import Refusal
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, get_namespace, list_namespaces
@@ -34,8 +34,9 @@ ELSEWHERE = "node elsewhere"
 
 
 def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
-    """Rule 3: return a refusal if any node may be ``elsewhere``, which gives the other source of each such node.
+    """Rule 3: return a refusal if any node may be on another source than the one on which nodes are to start.
 
+    ``elsewhere`` has those nodes, each with its source, which may be UNKNOWN.
     Two sources that serve at once know nothing of each other, so their timestamps overlap.
     """
     if not elsewhere:
@@ -55,7 +56,10 @@ def _describe(source: str) -> str:
 
 
 def require_one_source(sources: Sources, source: str) -> None:
-    """Rule 3: refuse unless each node on record is held, or on this ``source``. Then none can be on another."""
+    """Rule 3: refuse unless each node on record is held, on this ``source``, or retired.
+
+    The record is an upper bound, so no known node is then on another source. Retired ones count as unknown clients.
+    """
     if refusal := check_one_source(sources.find_elsewhere(source)):
         raise refusal
 
@@ -66,13 +70,13 @@ def is_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: st
     if source == EMBEDDED:
         return store.is_live and is_only_used_source
     if is_only_used_source:
-        return True
+        return True  # No other source may have issued a higher timestamp, so a start there goes on from the last one.
 
     if store.is_live:
-        return False  # The store could still serve embedded nodes, so the change has not happened yet.
+        return False  # No run has moved the service there, and the store could still serve embedded nodes.
 
-    # The record leaves it open, as after a migration by hand. But if a node runs on the namespace, by its file and by
-    # the record, the change has happened, and a further node adds no source.
+    # No run has recorded the change, as after a migration by hand. But if a node runs on the namespace, by its file and
+    # by the record, it has happened anyway. A further node there adds no source, and rule 3 still refuses any other.
     return any(
         node.is_running and not node.is_held and node.source == source and sources.nodes.get(name) == source
         for name, node in nodes.items()
@@ -129,7 +133,8 @@ def _list_namespaces_left(sources: Sources, source: str) -> list[str]:
 def can_old_source_issue(sources: Sources, store: StoreReading, source: str) -> bool:
     """Return whether a source that the service leaves for ``source`` would still serve a node that was overlooked.
 
-    A live bound would, and so would any namespace, which cannot be invalidated. Each stop then needs a full proof.
+    A live bound would, and so would any namespace, which cannot be invalidated. ``require_offline`` must then pass. An
+    invalidated store gives no new block, and processes with an old one were ruled out before the invalidation.
     """
     return store.is_live or bool(_list_namespaces_left(sources, source))
 
@@ -140,15 +145,17 @@ def require_last_timestamps(sources: Sources, store: StoreReading, proofs: Proof
     A namespace cannot be invalidated. So its last timestamp counts only if it was taken after every hold, at the end
     of a period in which nobody else took one.
     """
+    # A run may leave two namespaces, so their proofs are in the list of all proofs too.
     after_idle_period = [proof for proof in (*proofs.offline, proofs.timelock) if proof and proof.get("was_idle")]
     last_by_source = {format_timelock_source(proof["namespace"]): proof for proof in after_idle_period}
 
-    highest = store.highest  # The bound covers all that the store has issued.
+    highest = store.highest  # That is the highest of the bound, the store's other timestamps, and all on record.
     for namespace in _list_namespaces_left(sources, source):
         if namespace not in last_by_source:
             found = f"The run has not checked that the namespace {get_namespace(namespace)} is no longer in use."
             raise Refusal("proof-missing", found, TAKE_AGAIN)
 
+        # This checks the proof's age and its store. Its number may be any.
         last = require_timelock(proofs._replace(timelock=last_by_source[namespace]), store.identity, ANY_TIMESTAMP)
         require_after_holds(last, proofs)
         highest = max(highest, int(last["fresh_timestamp"]))
@@ -177,12 +184,14 @@ def require_switch(sources: Sources, store: StoreReading, seen: Observations, pr
     # Rule 3: no known node is on an old source.
     require_one_source(sources, source)
 
-    # Rule 4: nobody else is, either.
+    # Rule 4: nobody else is, either. The latest look at the sessions shows no client, as far as it could see.
     _require_no_session(store, seen, proofs)
     if can_old_source_issue(sources, store, source):
+        # And there are recent proofs that each node is held and gone, and that nobody was connected after the holds.
         require_offline(proofs, store)
     else:
-        # An invalidated store gives no block to whoever has connected since, so these proofs do not expire.
+        # The store is invalidated, and has given no block to anybody since. So a proof that nobody was connected after
+        # the holds is enough, however old it is.
         require_unconnected(proofs._replace(max_age=float("inf")), store.identity)
 
     # Rule 5: the new counter is above the last timestamp of each old source.
@@ -197,10 +206,10 @@ def _require_no_session(store: StoreReading, seen: Observations, proofs: Proofs)
     if refusal := check_sessions_current(store, seen, proofs.now):
         raise refusal
 
-    if proofs.find(SERVICE_KIND):
-        return  # That check would have shown a node that somebody has started again.
+    if proofs.find(SESSIONS):
+        return  # The check covered all hosts of the store, and would have shown a node that somebody has started again.
 
-    # Only the nodes' own stops cover them, so each stop must be later than the last block.
+    # The check had a gap, and gave no proof. Only the nodes' own stops cover them, so each must follow the last block.
     if early := list_early_stops(store, seen):
         found = f"The run has not checked that {', '.join(early)} stayed down until it read the bound {store.number}."
         raise Refusal("proof-missing", found, TAKE_AGAIN)
@@ -224,12 +233,12 @@ def find_outside_election(
 ) -> dict[str, str]:
     """Rule 6: return which of the ``wanted`` nodes must not get an embedded file, each with the reason.
 
-    The others, and all nodes that may be running, then share one election.
+    Those that are not returned add no second leader, as far as the files show, beside the nodes that may be running.
     """
     running = list_nodes_that_may_run(sources, nodes)
     if store.state != INVALIDATED:
-        # A retired node has left the inventory, and counts as an unknown client. Only a rollback counts it here,
-        # since the bound that it makes live lets that node serve again.
+        # Ignore retired nodes, which count as unknown clients. An invalidated store is the exception: it means a
+        # rollback, whose live bound would let them serve again.
         running = [name for name in running if name not in sources.retired]
 
     # Nodes that have served come first, so that a newcomer is left out rather than one of them.

@@ -19,12 +19,12 @@ from ..sources import EMBEDDED, format_timelock_source, list_namespaces, read_us
 
 
 def find_used_sources(
-    store: StoreReading, entry: Mapping[str, Any], on_record: Collection[str], nodes: Readings
+    store: StoreReading, trusted: Mapping[str, Any], on_record: Collection[str], nodes: Readings
 ) -> list[str]:
     """Return the sources that may have issued the highest timestamp.
 
-    ``entry`` is the record's entry on the nodes, or empty if that may lack a write. ``on_record`` names the nodes that
-    the record knows, and ``nodes`` are those of the inventory.
+    ``trusted`` is the record's entry on the nodes, or empty if that may lack a write. ``on_record`` names the nodes
+    that the record knows, and ``nodes`` are those of the inventory.
     """
     # Even an entry that may lack a write shows what was used before it. Releases before 1.0.0 called that ``open``.
     used_earlier = read_used(store) or list_namespaces([store.entry.get("open")])
@@ -34,15 +34,20 @@ def find_used_sources(
         return [EMBEDDED, *_list_namespaces_beside_live_bound(store, nodes, used_earlier, has_unread_node)]
 
     # A node's file may have been used, unless the node is held and the trusted entry says where it has been.
-    of_files = [node.source for node in nodes.values() if not (entry and node.is_held)]
+    of_files = [node.source for node in nodes.values() if not (trusted and node.is_held)]
     known = [*used_earlier, *of_files]
-    if "used" not in entry:
-        return infer_used(store, entry, nodes, known, has_unread_node)
+    if "used" not in trusted:
+        # No run of this format has recorded them, or its entry is not trusted. The record's other fields must tell.
+        return infer_used(store, trusted, nodes, known, has_unread_node)
 
     namespaces = list_namespaces(known)
-    if store.unfinished and EMBEDDED in entry["used"]:
+    if store.unfinished and EMBEDDED in trusted["used"]:
         return [EMBEDDED, *namespaces]  # The unfinished run has not yet proved any namespace to be above the bound.
-    return namespaces or [EMBEDDED]  # If no namespace has served, the invalidated bound is still the highest.
+    if namespaces:
+        # The move is over, so the store is no longer in use. Its number is not forgotten: every later change of the
+        # source must go above it (``require_last_timestamps``).
+        return namespaces
+    return [EMBEDDED]  # Nothing names a namespace, so the invalidated bound is still the highest.
 
 
 def _list_namespaces_beside_live_bound(
@@ -58,14 +63,18 @@ def _list_namespaces_beside_live_bound(
 
     of_files = [node.source for node in nodes.values()]
     if not store.unfinished:
-        return list_namespaces(of_files)  # No run is under way, so only a node's file can have led it to TimeLock.
+        # No run is under way, so the nodes' files tell. If a backup has made the bound live again, it is below the
+        # record's numbers, and rule 5 refuses a start on it for that.
+        return list_namespaces(of_files)
 
     if store.record.get("own_migration"):
         # The run has let a node migrate the store by itself. It may have used the service's namespace at any time.
         namespace = store.record.get("namespace")
         return list_namespaces([*of_files, format_timelock_source(namespace) if namespace else None])
     if has_unread_node:
-        return list_namespaces([*of_files, *used_earlier])  # That node may be on any namespace that the run opened.
+        return list_namespaces([*of_files, *used_earlier])  # That node may be on any namespace that the run permitted.
+    # Every node was read. One that was on TimeLock still has that file. That nobody has swapped it back is a known
+    # limit.
     return list_namespaces(of_files)
 
 
@@ -73,10 +82,13 @@ def find_adopted_namespace(store: StoreReading, nodes: Readings, used: Sequence[
     """Return the namespace that takes the place of all ``used`` sources by the operator's word; None if none does.
 
     That is so if somebody has given every node a file for another namespace during an unfinished migration, and
-    timelock_adopt_namespace vouches that this one is the service's own. The gate trusts that confirmation.
+    timelock_adopt_namespace vouches that this one has the service's counter (``is_adopted``). The gate trusts that
+    confirmation. A recorded node that the inventory lacks becomes UNKNOWN, so rule 3 waits for it.
     """
-    if store.unfinished != "migrate" or len(list_namespaces(used)) < 2:
+    if store.unfinished != "migrate":
         return None
+    if len(list_namespaces(used)) < 2:
+        return None  # The files name the namespace on record, so there is none to replace.
     if not all(node.is_adopted for node in nodes.values()):
         return None
 

@@ -14,7 +14,7 @@ from ..gate.changes import Start, decide_write
 from ..gate.epochs import require_guard
 from ..gate.locking import begin
 from ..gate.proof_rules import expire_readings
-from ..identity import Identity, later_identity
+from ..identity import Identity, require_same_store
 from ..proofs import Guard, describe, stamp_now
 from ..readings import Observations, StoreReading
 from ..refusal import Refusal, advise_on_lock
@@ -76,7 +76,7 @@ def handover_record(
     """
     with closing(open_store(kvs)) as store:
         if kvs_identity is not None:
-            later_identity(kvs_identity, store.identity())
+            require_same_store(kvs_identity, store.identity())
         before, seen = store.record(), Observations.from_data(observations) if observations else None
         if state == "taken":
             holder = {**(holder or {}), "run_id": run_id}

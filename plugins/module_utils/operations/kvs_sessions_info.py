@@ -14,7 +14,7 @@ from functools import partial
 from ..addresses import AddressSet
 from ..arguments import KVS
 from ..client_config.service_route import DEFAULT_APPLICATION_NAME
-from ..proofs import SERVICE_KIND, stamp_now
+from ..proofs import SESSIONS, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.messages import TABLE_LOCK_ADVICE, build_session_advice, describe_lock_holders
@@ -121,7 +121,7 @@ def kvs_sessions_info(
     taken, proof = min(stamps, key=lambda stamp: stamp["boot"]), None
     if complete and not sessions and run_id:
         proof = {
-            "kind": SERVICE_KIND,
+            "kind": SESSIONS,
             "service": service,
             "run_id": run_id,
             "epoch": epoch,

@@ -16,7 +16,7 @@ from ..gate.bound_rules import require_all_on_timelock, require_handover_of_boun
 from ..gate.epochs import require_guard
 from ..gate.numbers import check_witnesses, is_below_final_bound, require_above_bound, require_above_record
 from ..gate.proof_rules import Proofs
-from ..identity import later_identity
+from ..identity import require_same_store
 from ..planning.service_record import StoredRunHistory
 from ..proofs import stamp_now
 from ..readings import read_witnesses
@@ -76,7 +76,7 @@ def timestamp_invalidate(
         if number != expected:
             if timelock_proof:
                 # Another store's number says nothing about this store's clients.
-                later_identity(timelock_proof.get("kvs_identity") or {}, store.identity())
+                require_same_store(timelock_proof.get("kvs_identity") or {}, store.identity())
             raise another_number(number, expected)
         if before.state == INVALIDATED and not misplaced:
             return change_result(already_made(store, before, caller.check_mode), proofs)

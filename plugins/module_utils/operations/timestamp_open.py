@@ -13,7 +13,7 @@ from ..arguments import KVS, PROOFS
 from ..bound import another_number, parse_number
 from ..gate.bound_rules import require_handover_of_bound, require_usable
 from ..gate.proof_rules import Proofs
-from ..proofs import SERVICE_KIND, has_each, stamp_now
+from ..proofs import SESSIONS, has_each, stamp_now
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import already_made, change_result, read_for_gate
 from ..stores.opening import open_store
@@ -59,7 +59,7 @@ def timestamp_open(
         guard = require_handover_of_bound(read_for_gate(store, before), proofs)
         clients = Clients(
             tuple(nodes), are_proved=has_each("process", nodes, offline_proofs),
-            is_nobody_connected=has_each(SERVICE_KIND, [None], offline_proofs), session_names=usual_session_names(kvs),
+            is_nobody_connected=has_each(SESSIONS, [None], offline_proofs), session_names=usual_session_names(kvs),
             idle_seconds=idle_seconds,
         )  # fmt: skip
         return change_result(open_closed_store(store, before, guard, clients, caller.check_mode), proofs)

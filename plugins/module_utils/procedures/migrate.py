@@ -13,7 +13,7 @@ from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
-from ..proofs import SERVICE_KIND
+from ..proofs import SESSIONS
 from ..readings import Observations
 from ..run.operation import Failed, Result, went_wrong
 from ..stores.record import RecordedRunState
@@ -162,7 +162,7 @@ def _check_sessions_after_invalidation(
     try:
         return require_no_other_sessions(caller, inputs)
     except Failed as failed:
-        earlier = [proof for proof in inputs.invalidated.proofs if proof["kind"] == SERVICE_KIND]
+        earlier = [proof for proof in inputs.invalidated.proofs if proof["kind"] == SESSIONS]
         if failed.result.get("concerns") != UNSEEN_HOST or not earlier:
             raise
         lost = failed.result["found"]

@@ -16,7 +16,7 @@ from ..gate.second_service import has_unexplained_block
 from ..gate.starts import list_nodes_that_may_run
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.second_service import describe_strangers
-from ..proofs import SERVICE_KIND, Guard, stamp_now
+from ..proofs import SESSIONS, Guard, stamp_now
 from ..readings import SESSIONS_NOT_READ, BoundReading, NodeReading, Observations, SessionsReading, StoreReading
 from ..route import get_current_route
 from ..run.operation import Caller, Result
@@ -92,7 +92,7 @@ def must_stop_again(inputs: StepInput, proofs: Sequence[Result]) -> bool:
     if not are_proofs_recent(proofs, inputs.context.max_proof_age):
         return True
     bound = inputs.bound
-    has_all_sessions = any(proof["kind"] == SERVICE_KIND for proof in bound.proofs)
+    has_all_sessions = any(proof["kind"] == SESSIONS for proof in bound.proofs)
     if not bound.store or (has_all_sessions and not inputs.context.accept_unproven):
         return False
     return bool(list_early_stops(StoreReading.from_result(bound.store), collect_observations(inputs)))

@@ -37,7 +37,7 @@ RULES = {
         Edit(_STARTS, "if seen.sessions.clients:", "if False:"),
         Edit(_STARTS, "check_sessions_current(store, seen, proofs.now)", "None"),
         Edit("gate/second_service.py", 'evidence = store.record.get("fenced_service")', "evidence = None"),
-        Edit(_PROOFS, "require_proof(proofs, SERVICE_KIND)", "None"),
+        Edit(_PROOFS, "require_proof(proofs, SESSIONS)", "None"),
     ),
     "5: the new counter is above": (
         Edit(_PROOFS, "require_above_bound(fresh, above)", "pass"),

@@ -10,7 +10,7 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
+from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import require_same_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -51,7 +51,7 @@ def there_and_back(store, before: dict) -> None:
     assert store.restore(before["bound"] + 5, guard, guarded=True).after.guarded
     assert store.open_up(guard).after.bound == before["bound"] + 5
     store.note(guard, {}, release=True)
-    later_identity(before["identity"], store.identity())
+    require_same_store(before["identity"], store.identity())
 
 
 def test_whatever_is_withheld_the_bound_moves_or_the_plan_names_the_grant_that_helps(database, opened):
@@ -111,7 +111,7 @@ def test_a_server_that_withholds_its_timeline_is_another_one_after_a_restart(dat
         before = opened(database.kvs).identity()
         database.server.stop()
         database.server.start()
-        refusal = refused(later_identity, before, opened(database.kvs).identity())
+        refusal = refused(require_same_store, before, opened(database.kvs).identity())
     assert refusal.code == "kvs-identity" and "has restarted" in refusal.found
 
 

@@ -12,7 +12,7 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from ...bound import MAX_LONG, parse_number
-from ...identity import later_identity
+from ...identity import require_same_store
 from ...masking import MASK
 from ...refusal import Refusal
 from ..action_plan import MIGRATE, NEW, NOTHING, REFUSED, REHEARSE, RUN_ACTIONS
@@ -107,7 +107,7 @@ def _difference(before: ServicePlan, now: ServicePlan) -> str | None:
     if before.fence != now.fence:
         return "the fence's old or new login changed"
     try:
-        later_identity(before.identity, now.identity)
+        require_same_store(before.identity, now.identity)
     except Refusal as refusal:
         return refusal.found.rstrip(".")
     if now.bound is not None and before.bound is not None and now.bound < _number(before.bound):

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...findings import build_accepted_risk_note, build_note
-from ...identity import later_identity
+from ...identity import require_same_store
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal, advise_on_lock
 from ...stores.record import RunLockHolder
@@ -137,7 +137,7 @@ def _check_store_identity(service: ServiceFacts) -> Refusal | None:
     if not service.record.has_unfinished_run:
         return None
     try:
-        later_identity(service.record.document["identity"], service.store["identity"])
+        require_same_store(service.record.document["identity"], service.store["identity"])
     except Refusal as refusal:
         return refusal
     return None

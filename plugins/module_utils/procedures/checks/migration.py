@@ -13,7 +13,7 @@ from ...bound import ACTIVE, INVALIDATED
 from ...failure_reason import describe_failure
 from ...findings import NAMED_NODE
 from ...gate.numbers import check_bound_is_highest, check_timelock_is_highest, require_above_bound
-from ...identity import later_identity
+from ...identity import require_same_store
 from ...planning.action_plan import REFUSED, RESTORE_NODES
 from ...planning.ansible_errors import describe_become_timeout, find_advice_for_error
 from ...planning.checks import manual_migration
@@ -146,7 +146,7 @@ def verify_handover_bound(plan: ServicePlan, store: Result, fresh: int | None = 
     must be the one that the run wrote its intent into.
     """
     lost = store["state"] == ACTIVE and (was_any_node_on_timelock(plan) or store.get("guarded", False))
-    later_identity(get_stored_lock_and_run_state(store).get("identity") or {}, store["identity"])
+    require_same_store(get_stored_lock_and_run_state(store).get("identity") or {}, store["identity"])
     ts = get_bound_or_backup(store, plan.repairing)
     may_be_on_timelock = lost or StoredRunHistory(store["record"] or {}).client_may_self_migrate
     refusal = check_bound_is_highest(KnownNumbers.from_result(store, store["record"]), fresh, may_be_on_timelock)
@@ -176,7 +176,7 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
     The lock must still belong to the run that read TS, since the handover is that run's. A store without transactions
     can apply an invalidation after the lock was lost, and the new holder may have found the store active.
     """
-    later_identity(expected["identity"], store["identity"])
+    require_same_store(expected["identity"], store["identity"])
     number, ts = _get_bound_or_zero(store), _get_bound_or_zero(expected, plan.repairing)
     if store["state"] != INVALIDATED:
         raise Refusal("store-reactivated", f"The store is {store['state']} again, with the bound {number}.")

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import bound_of, later_identity, same_kvs
+from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import bound_of, require_same_store, same_kvs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER as POSTGRES
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
@@ -26,7 +26,7 @@ CASSANDRA = {
 @pytest.mark.parametrize("other", ["other", None])
 def test_another_cassandra_is_refused(key, other):
     for before, now in ((CASSANDRA, {**CASSANDRA, key: other}), ({**CASSANDRA, key: other}, CASSANDRA)):
-        refusal = refused(later_identity, before, now)
+        refusal = refused(require_same_store, before, now)
         assert refusal.code == "kvs-identity"
         assert key in refusal.found or key == "type"
 
@@ -40,10 +40,10 @@ def test_another_table_of_the_same_name_is_refused_where_both_looks_tell_which_o
 @pytest.mark.parametrize("withheld", ["system_identifier", "timeline", "position"])
 def test_a_server_that_withholds_something_is_the_same_only_while_it_runs_on(withheld):
     known = {**{key: value for key, value in POSTGRES.items() if key != withheld}, "started": "5.1"}
-    later_identity(known, known)
+    require_same_store(known, known)
     for now in ({**known, "started": "6.1"}, {**known, "database_oid": 1}, POSTGRES):
         with pytest.raises(Refusal, match="kvs-identity"):
-            later_identity(known, now)
+            require_same_store(known, now)
     assert same_kvs(POSTGRES, known)
 
 
@@ -60,8 +60,8 @@ def test_a_cluster_may_have_a_node_replaced_or_added_and_is_another_with_other_n
 
 def test_a_store_that_was_put_back_to_an_older_state_is_refused():
     reached = {**CASSANDRA, "position": 7}
-    later_identity(reached, reached)
-    assert refused(later_identity, reached, {**reached, "position": 6}).code == "kvs-identity"
+    require_same_store(reached, reached)
+    assert refused(require_same_store, reached, {**reached, "position": 6}).code == "kvs-identity"
 
 
 def test_an_identity_of_an_unknown_kind_equals_none():

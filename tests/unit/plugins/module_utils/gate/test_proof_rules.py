@@ -15,7 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules 
     require_offline,
     require_timelock,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
+from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import require_same_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, age, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import StoreReading
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -223,21 +223,21 @@ def test_a_proof_of_no_run_is_refused(clocks, change):
 )
 @pytest.mark.parametrize("other", ["other", None])
 def test_another_key_value_service_is_refused(clocks, key, other):
-    assert refused(later_identity, KVS, {**KVS, key: other}) == "kvs-identity"
-    assert refused(later_identity, {**KVS, key: other}, KVS) == "kvs-identity"
+    assert refused(require_same_store, KVS, {**KVS, key: other}) == "kvs-identity"
+    assert refused(require_same_store, {**KVS, key: other}, KVS) == "kvs-identity"
     assert refused(offline, all_offline(), identity={**KVS, key: other}) == "kvs-identity"
     assert refused(above, timelock(), {**KVS, key: other}, 100) == "kvs-identity"
 
 
 def test_an_identity_of_nothing_equals_no_other(clocks):
-    assert refused(later_identity, {}, {}) == "kvs-identity"
+    assert refused(require_same_store, {}, {}) == "kvs-identity"
     assert refused(above, timelock(kvs_identity=None), KVS, 100) == "kvs-identity"
 
 
 def test_a_position_may_grow_and_not_shrink(clocks):
-    later_identity(KVS, {**KVS, "position": 100})
-    later_identity(KVS, {**KVS, "position": 101})
-    assert refused(later_identity, KVS, {**KVS, "position": 99}) == "kvs-identity"
+    require_same_store(KVS, {**KVS, "position": 100})
+    require_same_store(KVS, {**KVS, "position": 101})
+    assert refused(require_same_store, KVS, {**KVS, "position": 99}) == "kvs-identity"
 
 
 # TimeLock
