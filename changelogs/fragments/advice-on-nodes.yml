@@ -18,7 +18,7 @@ bugfixes:
     reverse - ``reverse-multi-node`` names the nodes that must leave. Before, it said to keep one node, which cannot win
     an election of three.
   - >-
-    migrate, resume, status - embedded nodes that all run and are too few to elect a leader get ``inventory-node-missing``
-    with the steps that help. Before, the advice was to read their logs and try again.
+    migrate, resume, status - embedded nodes that all run and are too few to elect a leader get
+    ``inventory-node-missing`` with the steps that help. Before, the advice was to read their logs and try again.
   - >-
     reverse, rename_namespace - a run that is refused for a lost host prints its own command again, and not ``resume``.
