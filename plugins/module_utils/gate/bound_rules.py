@@ -100,8 +100,10 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     From then on any node with a file for TimeLock serves. So the store must have issued its last timestamp, and
     TimeLock must be above that.
     """
+    # Rules 4 and 5, for every caller.
     guard = require_proofs(store, proofs, above=store.number)
 
+    # A run has written the record of the nodes in its own epoch.
     if of_run := Sources.of_run(store, guard):
         # A run needs the proof of TimeLock even with a waiver. It also tells which namespace takes over.
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
@@ -112,7 +114,8 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
         return guard
 
     # A user's own task keeps no record of the nodes. But an unknown client that an earlier run has recorded still
-    # counts, unless a proof of the sessions shows that it is gone. ``require_proofs`` has judged that proof.
+    # counts, unless a proof of the sessions shows that it is gone. Such a proof exists only if the check covered
+    # every host of the store, and ``require_proofs`` has judged its age.
     of_earlier_run = Sources.on_record(store)
     if of_earlier_run and of_earlier_run.is_foreign and not proofs.find(SESSIONS):
         second_service.require_no_hidden_service(of_earlier_run, store, proofs)

@@ -140,8 +140,8 @@ def _is_renewal(store: StoreReading, at_least: int) -> bool:
     """Return whether a task asks for a bound of ``at_least`` that is just one above a live or fallen one.
 
     The runbook of 1.0.0 has such a task, to invalidate a restored store again while the nodes serve on TimeLock. So it
-    is exempt from rule 5. The gate cannot check that intent, and need not: a run starts no node on a bound that is
-    below what the store shows (``check_start``).
+    is exempt from rule 5. The gate cannot check that intent. No run starts a node on a bound that is below what the
+    store shows (``check_start``). To start none by hand before the invalidation is the operator's part.
     """
     if at_least != store.number + 1:
         return False

@@ -78,8 +78,8 @@ def _recall_last_run(sources: Sources, store: StoreReading) -> Sources:
     """Return the record of the nodes as the last run has left it, for its two bounds.
 
     A run of an older release has left no such entry, or has left it at an earlier epoch. The bounds are then inferred
-    from the numbers that it has recorded. Without any, nothing dates the last block, and it counts as explained, as it
-    did for that release.
+    from the numbers that it has recorded. Without any, nothing dates the last block, and it counts as explained: a
+    known limit. Only the bounds are taken, so a failover, after which the nodes' sources are in doubt, does not matter.
     """
     is_entry_of_last_run = store.entry.get("epoch") == store.record.get("epoch")
     if is_entry_of_last_run and (recorded := Sources.on_record(store)):

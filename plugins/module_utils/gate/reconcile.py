@@ -188,7 +188,7 @@ def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | N
     if node.source:
         return recorded  # Its file was read, and ``_place_by_reading`` compares that with the record.
 
-    # Its file was not read, and the last run has finished without it. Anybody may since have given it the file of the
+    # Its file was not read. If the last run has left it behind, anybody may since have given it the file of the
     # others, and started it. So it counts as on their source, and no longer as stopped. It is on no other: a run
     # finishes a move only if no node can be on the old source, and an invalidated store refuses an embedded file.
     is_left_behind = recorded in (HELD, EMBEDDED) or (recorded == UNKNOWN and not store.is_live)
@@ -322,4 +322,7 @@ def _place_free_node(store: StoreReading, recorded: str, node: NodeReading, file
         return UNKNOWN  # Its file is for TimeLock, but its process is older, and has no connection there.
     if len(list_namespaces([recorded, file_source])) > 1:
         return UNKNOWN  # It was on another namespace, and no probe can tell which of the two a process uses.
+
+    # Either its process is shown to use its file for TimeLock, or it has an embedded file and the bound is live. A
+    # process on TimeLock cannot be seen behind such a file. That somebody swaps a running node's file is a known limit.
     return file_source
