@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import cast
 
@@ -89,6 +90,40 @@ def _find_change(params: dict, look: NodeSnapshot, probe: NodeInfo, rendered: st
     return change if new.changed_files else None
 
 
+def _leaves_namespace(params: dict) -> bool:
+    """Whether the look is for a rollback or a rename, which use neither the template nor the fence's login."""
+    return bool(params["reverse"] or params["rename_to"])
+
+
+def _add_further_answers(
+    look: NodeSnapshot, asks_leader: bool, servers: list[str], ask_node: Callable[..., NodeInfo]
+) -> None:
+    """Add to the ``look`` what the node can be asked only now that its configuration is known."""
+    local_server = (look["config"] or {}).get("local_server")
+    if asks_leader and local_server:
+        look["probe"]["leads"] = bool(ask_node(local_server=local_server).get("leads"))
+    if endpoints := list_endpoints_to_resolve(look, servers):
+        look["probe"]["timelock_addresses"] = ask_node(timelock_endpoints=endpoints).get("timelock_addresses", [])
+
+
+def _build_file_finder(
+    first_paths: list[str], first_answer: NodeInfo, ask_node: Callable[..., NodeInfo]
+) -> Callable[[list[str]], NodeInfo]:
+    """Return a function that looks for files on the node, and makes no call for those that an earlier one has found."""
+    answers = [(first_paths, first_answer)]
+
+    def find_files(paths: list[str]) -> NodeInfo:
+        for asked, answer in answers:
+            were_all_found = answer.get("missing_files") == [] and answer.get("unreadable_files") == []
+            if were_all_found and set(paths) <= set(asked):
+                return answer
+        answer = ask_node(required_files=paths)
+        answers.append((paths, answer))
+        return answer
+
+    return find_files
+
+
 class ActionModule(Rendering, NodeAction):
     """See the module's documentation."""
 
@@ -157,65 +192,76 @@ class ActionModule(Rendering, NodeAction):
         return answer["objections"]
 
     def act(self, params: dict, task_vars: dict) -> NodeSnapshot:
+        """Read the node and its configuration, and then try what the run would need of it."""
         target = {key: params[key] for key in (*TARGET, "library_paths", "log_path")}
         target["required_files"] = _absolute_files(params["timelock"])
 
-        def look_at_node(question: dict | None) -> NodeInfo:
-            return self.on_node("node_info", {**target, "timelock": question}, task_vars)
-
-        probe = look_at_node(build_default_reachability_request(params))
-        if went_wrong(probe):
-            return probe
-        leaving = params["reverse"] or params["rename_to"]
-        rendering, unrendered = RenderedTemplate(), []
-        try:
-            rendering = {} if leaving else self.rendering(params, task_vars)
-        except Refusal as refusal:  # The status still says how the node is.
-            unrendered = [refusal.as_data()]
-        rendered = rendering.get("text")
-        look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
-        look["content"]["rendering"], look["problems"] = rendering, [*unrendered, *look["problems"]]
-        if look["kvs"] and look["kvs"]["type"] == "cassandra":
-            note_cassandra_in_use()
-        if params["ask_leader"] and (local_server := (look["config"] or {}).get("local_server")):
-            asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
-            look["probe"]["leads"] = bool(asked.get("leads"))
-        servers = params["timelock"]["servers"] if params["timelock"] else []
-        if endpoints := list_endpoints_to_resolve(look, servers):
-            resolved = self.on_node("node_info", {**target, "timelock_endpoints": endpoints}, task_vars)
-            look["probe"]["timelock_addresses"] = resolved.get("timelock_addresses", [])
-        config = {key: params[key] for key in CONFIG}
-        is_refused = self._is_refused(look["problems"], task_vars)
-        tries_change = is_workload(params) and not (is_refused or self._is_refused(probe["objections"], task_vars))
-        if tries_change and (change := _find_change(params, look, probe, rendered)):
-            look["probe"]["objections"] = [*probe["objections"], *self._ask_cluster(params, change)]
-        login = None if leaving else params["new_login"]
+        def ask_node(**question: object) -> NodeInfo:
+            return self.on_node("node_info", {**target, **question}, task_vars)
 
         def try_login(asked: dict) -> dict:
             call = partial(self.on_node, "kvs_login_info", asked, task_vars)
             return try_login_sparingly(asked, call) if _is_first_look(task_vars) else call()
 
-        answers = [(target["required_files"], probe)]
+        probe = ask_node(timelock=build_default_reachability_request(params))
+        if went_wrong(probe):
+            return probe
 
-        def find_files(paths: list[str]) -> NodeInfo:
-            for asked, answer in answers:
-                if {*paths} <= {*asked} and answer.get("missing_files") == answer.get("unreadable_files") == []:
-                    return answer
-            answers.append((paths, self.on_node("node_info", {**target, "required_files": paths}, task_vars)))
-            return answers[-1][1]
+        look, rendered = self._read_configuration(params, probe, task_vars)
+        if look["kvs"] and look["kvs"]["type"] == "cassandra":
+            note_cassandra_in_use()
+        servers = params["timelock"]["servers"] if params["timelock"] else []
+        _add_further_answers(look, params["ask_leader"], servers, ask_node)
 
-        is_sound = not (is_refused or probe["hold"])
+        # A node that is refused anyway is spared the trials.
+        config = {key: params[key] for key in CONFIG}
+        is_refused = self._is_refused(look["problems"], task_vars)
+        if is_workload(params) and not is_refused:
+            self._add_dry_runs(params, look, probe, rendered, task_vars)
+
+        is_sound = not is_refused and not probe["hold"]
         if params["reach"] and is_sound and _is_first_look(task_vars) and self._would_stop(look, task_vars):
-            node, calls = NodeConfig(probe, config, rendered), NodeCalls(try_login, find_files)
+            calls = NodeCalls(try_login, _build_file_finder(target["required_files"], probe, ask_node))
+            node = NodeConfig(probe, config, rendered)
             look["start_trials"], look["content"]["logins"] = try_starts(look, node, params, calls)
+
+        reach = None
+        if not is_refused:
+            reach = get_or_retest_reachability(
+                params, config, look, rendered, lambda question: ask_node(timelock=question).get("reach")
+            )
+        new_login = None if _leaves_namespace(params) else params["new_login"]
         return {
             "changed": False,
             "ports": to_numbers(params["service"].get("ports") or []),
             "unit": params["service"].get("unit") or "",
             "servers": servers,
-            "reach": None if is_refused else get_or_retest_reachability(
-                params, config, look, rendered, lambda question: look_at_node(question).get("reach")
-            ),
-            "login_tried": check_login_from_node(look, login, try_login),
+            "reach": reach,
+            "login_tried": check_login_from_node(look, new_login, try_login),
             **look,
-        }  # fmt: skip
+        }
+
+    def _read_configuration(self, params: dict, probe: NodeInfo, task_vars: dict) -> tuple[NodeSnapshot, str | None]:
+        """Return what the node's files say and would become, and the text that its template gives, if it has one."""
+        rendering = RenderedTemplate()
+        unrendered = []
+        if not _leaves_namespace(params):
+            try:
+                rendering = self.rendering(params, task_vars)
+            except Refusal as refusal:  # The status still says how the node is.
+                unrendered = [refusal.as_data()]
+
+        rendered = rendering.get("text")
+        look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
+        look["content"]["rendering"] = rendering
+        look["problems"] = [*unrendered, *look["problems"]]
+        return look, rendered
+
+    def _add_dry_runs(
+        self, params: dict, look: NodeSnapshot, probe: NodeInfo, rendered: str | None, task_vars: dict
+    ) -> None:
+        """Add to a workload's ``look`` what its cluster has against the change that a run would make."""
+        if self._is_refused(probe["objections"], task_vars):
+            return
+        if change := _find_change(params, look, probe, rendered):
+            look["probe"]["objections"] = [*probe["objections"], *self._ask_cluster(params, change)]

@@ -138,31 +138,60 @@ def plan_without_absent_nodes(
         **_find_unstartable_nodes(service, full_plan),
         **{node.name: reason for node in service.nodes if (reason := find_absence_reason(node))},
     }
-    if not (absent and len(absent) < len(service.nodes) and service.store_state):
+    has_present_node = len(absent) < len(service.nodes)
+    if not absent or not has_present_node or not service.store_state:
         return service, full_plan
+
     nodes = tuple(node for node in service.nodes if node.name not in absent)
     present = replace(service, nodes=nodes, absent={name: service.readings[name] for name in absent})
-    to_start = [node for node in present.nodes if needs_start(node)]
-    target = get_target_source(service)
-    # Unless a run has ended from this bound, an absent node may have a block of the store still.
-    has_arrived = _only_restarts_migrated_nodes(service) and service.was_handed_over
-    if has_arrived and to_start and service.sources.find_elsewhere(target).keys().isdisjoint(absent):
-        # No node that serves is stopped while another one is missing.
-        action_plan = plan_actions(present)
-        stop = tuple(node.name for node in to_start if node.name in action_plan.stop)
-        return present, replace(action_plan, stop=stop, turns=plan_turns(to_start, stop), left_out=absent)
+
+    if _may_start_beside_absent_nodes(service, present):
+        return present, _plan_only_starts(present, plan_actions(present), absent)
+
     if _continues_earlier_run(service) and not service.request.procedure.keeps_namespace:
         action_plan = plan_actions(present)
+        left_out = {**absent, **action_plan.left_out}
         goes_forward = action_plan.todo in RUN_ACTIONS and not service.request.puts_back
-        if goes_forward and _can_continue_with_present_nodes(service, present, {**absent, **action_plan.left_out}):
-            return present, replace(action_plan, left_out={**absent, **action_plan.left_out})
-        held = tuple(node.name for node in present.nodes if node.mode == HELD)
-        # A node that has lost its hold may be started by hand once a run has corrected the record.
-        has_held = held or any(service.recorded_timestamp_sources.get(name) == HELD for name in present.node_names)
-        is_own = action_plan.todo in RUN_ACTIONS and service.record.unfinished_direction == service.request.direction
-        if is_own and has_held and not check_way_back(present, service.request.procedure):
+        if goes_forward and _can_continue_with_present_nodes(service, present, left_out):
+            return present, replace(action_plan, left_out=left_out)
+        if _can_restore_present_nodes(service, present, action_plan):
+            # The run cannot go on without the absent nodes. The others serve again as they did before it.
+            held = tuple(node.name for node in present.nodes if node.mode == HELD)
             return present, replace(action_plan, stop=held, watched=(), turns=(), left_out=absent, only_back=True)
+
     return service, full_plan
+
+
+def _may_start_beside_absent_nodes(service: ServiceFacts, present: ServiceFacts) -> bool:
+    """Return whether a migrated service has ``present`` nodes to start, and no absent one is on another source."""
+    if not _only_restarts_migrated_nodes(service):
+        return False
+    if not service.was_handed_over:
+        return False  # Unless a run has ended from this bound, an absent node may have a block of the store still.
+    if not any(needs_start(node) for node in present.nodes):
+        return False
+    elsewhere = service.sources.find_elsewhere(get_target_source(service))
+    return elsewhere.keys().isdisjoint(present.absent)
+
+
+def _plan_only_starts(present: ServiceFacts, action_plan: ActionPlan, absent: dict[str, Refusal]) -> ActionPlan:
+    """Return the ``action_plan`` for only the nodes that need a start. None that serves stops while one is missing."""
+    to_start = [node for node in present.nodes if needs_start(node)]
+    stop = tuple(node.name for node in to_start if node.name in action_plan.stop)
+    return replace(action_plan, stop=stop, turns=plan_turns(to_start, stop), left_out=absent)
+
+
+def _can_restore_present_nodes(service: ServiceFacts, present: ServiceFacts, action_plan: ActionPlan) -> bool:
+    """Return whether the requested run is the unfinished one, has held a ``present`` node, and may still be undone."""
+    if action_plan.todo not in RUN_ACTIONS or service.record.unfinished_direction != service.request.direction:
+        return False
+
+    is_any_held = any(node.mode == HELD for node in present.nodes)
+    # A node that has lost its hold may be started by hand once a run has corrected the record.
+    is_any_held_on_record = any(service.recorded_timestamp_sources.get(name) == HELD for name in present.node_names)
+    if not is_any_held and not is_any_held_on_record:
+        return False
+    return not check_way_back(present, service.request.procedure)
 
 
 def _find_unstartable_nodes(service: ServiceFacts, action_plan: ActionPlan) -> dict[str, Refusal]:
