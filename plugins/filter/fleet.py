@@ -434,6 +434,7 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
 def _build_own_command(playbook: str, called_with: Mapping[str, object]) -> PlaybookCommand:
     """Return the command that repeats this run. A variable in ``called_with`` that is None is not part of it."""
     variables = [Variable(name, str(value)) for name, value in called_with.items() if value is not None]
+    # The roles give a bare name. A caller of the filter run_verdict may give options too, as released roles did.
     command = (read_command(playbook) or PlaybookCommand(playbook)).with_options(*variables)
     # A plan file is for a plain migration.
     return command if command.options else command.with_options(*list_plan_file_options(command.playbook))

@@ -9,8 +9,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-_ANSIBLE_DOES_NOT_KNOW = "Unknown error."
-"""How the message ends that Ansible makes up for a failed task without one."""
+_MADE_UP_MESSAGES = (
+    "Unknown error.",
+    "Task failed: Unknown error.",
+    "Task failed: Action failed: Unknown error.",
+    "Task failed: Module failed: Unknown error.",
+)
+"""The messages that Ansible makes up for a failed task without one."""
 
 
 def describe_failure(result: Mapping[str, Any] | None) -> str:
@@ -27,7 +32,7 @@ def describe_failure(result: Mapping[str, Any] | None) -> str:
             return describe_failure(item)
 
     message = str(result.get("msg") or "")
-    if message.strip() and not message.endswith(_ANSIBLE_DOES_NOT_KNOW):
+    if message.strip() and message not in _MADE_UP_MESSAGES:
         return message
     # An include that cannot be loaded has a reason, and a task with no_log has a notice.
     if other := result.get("reason") or result.get("censored"):

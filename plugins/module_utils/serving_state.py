@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The one judgement of whether a node serves. A start, the status, the plan, the steps and the gate all take it.
+"""The one judgement of whether a node serves. A host's start, status, plan, steps and gate all take it.
 
 A node does not simply serve or fail to: the inventory may be wrong, so a sign that is missing proves no fault. Callers
 therefore ask one of the questions below, and never take one answer for the opposite of another.
@@ -43,7 +43,7 @@ class ServingState(Enum):
     BLOCKED = "blocked"
     """An obstacle keeps its process from serving, whatever a health check says."""
     UNHEALTHY = "unhealthy"
-    """Its health check reports a fault, or hangs."""
+    """Its health check reports a fault, or fails while the node listens nowhere."""
     SOME_PODS_READY = "some pods ready"
     """It is a workload of which some pods serve, and others do not."""
     HEALTH_IN_DOUBT = "health in doubt"
@@ -170,6 +170,9 @@ def _is_healthy(signs: ServingSigns) -> bool:
 
 
 def _may_health_check_be_wrong(signs: ServingSigns, health: HealthCheckResult) -> bool:
-    """Return whether a failed check may have missed a service that works, as a refused connection or a 404 may."""
-    has_reached_service = "timeout" in health or health.get("status", 0) >= _FIRST_SERVER_ERROR
-    return signs.listens_anywhere and not has_reached_service
+    """Return whether a failed check may have missed a service that works, as a refused connection or a 404 may.
+
+    So may a timeout: the URL may name a filtered port, or atlasdb_health_timeout may be too short.
+    """
+    reports_fault = health.get("status", 0) >= _FIRST_SERVER_ERROR
+    return signs.listens_anywhere and not reports_fault

@@ -107,7 +107,8 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     if of_run := Sources.of_run(store, guard):
         # A run needs the proof of TimeLock even with a waiver. It also tells which namespace takes over.
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
-        # Rules 3 and 6. The caller may have left a node out of its proofs, but the record has them all.
+        # Rules 3 and 6. The caller may have left a node out of its proofs, but the record has them all. Only a retired
+        # node may be elsewhere, and only a fence makes up for an unknown client with a block.
         sources = after_stop(of_run, store, nodes={}, stopped=list_proved_stopped(proofs, store))
         starts.require_one_source(sources, format_timelock_source(namespace))
         second_service.require_no_hidden_service(sources, store, proofs)

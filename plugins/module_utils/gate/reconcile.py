@@ -82,7 +82,11 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
 
     ``nodes`` are those of the inventory, and ``confirmed`` those that the operator says are down. ``is_same_cluster``
     says whether the inventory names the TimeLock cluster that is on record.
+
+    Each node begins with its recorded source, which its file and process then bear out or put in doubt. One that
+    nothing accounts for is UNKNOWN. An embedded one that has left the inventory is also listed as retired.
     """
+    # If the entry may lack a write, the record's other fields give the nodes. They forget none, and call none held.
     entry = get_trusted_entry(store, nodes)
     recorded = dict(get_recorded_sources(store, entry))
     if not entry:

@@ -15,6 +15,7 @@ from ..bound import ACTIVE, INVALIDATED
 from ..findings import Finding, build_accepted_risk_note
 from ..gate.election import judge_election
 from ..gate.locking import begin
+from ..gate.numbers import covers, is_above
 from ..gate.reconcile import get_recorded_sources, get_trusted_entry
 from ..gate.recording import after_stop
 from ..node.files import switching
@@ -378,7 +379,7 @@ class ServiceFacts:
         """Whether the request is to migrate further nodes of a service that a finished run has left on TimeLock."""
         record, fresh = self.record, self.store_reading.get_recorded("fresh")
         # Unlike was_handed_over, this also holds for a store that has no number to compare with.
-        has_ended = self.is_bound_invalidated and fresh > (self.store.get("backup") or 0)
+        has_ended = self.is_bound_invalidated and is_above(fresh, self.store.get("backup") or 0)
         is_migrated = has_ended and not (record.has_unfinished_run or record.last_run_ended_embedded)
         return self.request.procedure.starts_embedded and is_migrated and bool(self.embedded_node_names or self.absent)
 
@@ -429,7 +430,7 @@ class ServiceFacts:
             return REPAIR_BACKUP
         if not self.is_bound_invalidated or store["code"]:
             return None
-        if any(int(timestamp["number"]) > (store["backup"] or 0) for timestamp in store["corroboration"]):
+        if not all(covers(store["backup"] or 0, witness) for witness in self.store_reading.witnesses):
             return None
         switched = any(node.mode == TIMELOCK for node in self.readable_nodes)
         return REPAIR_HANDOVER if not switched and self.no_run_left_it_on_timelock else None

@@ -14,6 +14,7 @@ from collections.abc import Collection
 from enum import Enum, auto
 
 from ..bound import ACTIVE, INVALIDATED
+from ..gate.numbers import is_above
 from .nodes import EMBEDDED_MODES
 from .procedure import Procedure
 from .service_record import StoredRunHistory
@@ -66,7 +67,7 @@ class ServiceState(Enum):
 def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> bool:
     """Return whether ``number`` exceeds the store's timestamp bound: its ``backup`` if any, else the live ``bound``."""
     highest = backup or bound
-    return highest is not None and int(number) > int(highest)
+    return highest is not None and is_above(int(number), int(highest))
 
 
 def is_handed_over(store_state: str | None, backup: int | None, bound: int | None, record: StoredRunHistory) -> bool:

@@ -63,5 +63,7 @@ def _ends_embedded(service: ServiceFacts, course: ActionPlan, todo: str) -> bool
 
 def _can_elect_leader(service: ServiceFacts, running: list[Node]) -> bool:
     """Return whether the ``running`` nodes may be a quorum, with those that were not read and may run too."""
+    if any(node.config.get("quorum") == 0 for node in service.nodes):
+        return True  # A placeholder hides the quorum, so the plan does not know that they are too few.
     unread = set(list_nodes_that_may_run(service.sources, service.readings)) - set(service.node_names)
     return sum(node.replicas for node in running) + len(unread) >= service.quorum

@@ -312,7 +312,9 @@ class Reader:
         self._subjects = [host for host in self._world.hosts if not host.is_on]
         self._shut_down_for_good("them")
 
-    @understands(r"Bring (?:them|the other nodes) back\. If they are gone for good")
+    @understands(
+        r"Bring (?:them back|the other nodes back, and put them into the service's group)\. If they are gone for good"
+    )
     def _require_gone_for_good(self):
         self._subjects = [host for host in self._world.hosts if not host.is_on]
 

@@ -37,8 +37,8 @@ _REPLACED_POD_ADVICE = (
     f"delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage, {_SEE_RUNBOOK}"
 )
 _SHRINK_ADVICE = (
-    "Bring the other nodes back. If they are gone for good, give the rest an election of their own: for the steps,"
-    f" {SEE_LEADER_BLOCKS}."
+    "Bring the other nodes back, and put them into the service's group. If they are gone for good, give the rest an"
+    f" election of their own: for the steps, {SEE_LEADER_BLOCKS}."
 )
 _DEPLOY_MISSING_ADVICE = "Deploy the missing replicas or workloads again, with the same leader block."
 _STAYS_HELD_ADVICE = (
@@ -131,8 +131,19 @@ def _list_surplus(voters: Sequence[Voter]) -> list[str]:
     """
     # Of a node and its clone, the one to keep is the one that the others reach under their localServer.
     in_order = sorted(voters, key=lambda voter: not _is_at_its_local_server(voter))
-    surplus = list(choose_one_election(in_order, ()))
+    # Those that come first decide which election stays. So each list of leaders gets a turn, and the one wins that
+    # keeps the most nodes.
+    choices = []
+    for leaders in dict.fromkeys(map(_get_leaders, in_order)):
+        members = [voter for voter in in_order if _get_leaders(voter) == leaders]
+        others = [voter for voter in in_order if _get_leaders(voter) != leaders]
+        choices.append(list(choose_one_election([*members, *others], ())))
+    surplus = min(choices, key=len, default=[])
     return surplus if len(surplus) < len(voters) else []
+
+
+def _get_leaders(voter: Voter) -> frozenset[str]:
+    return frozenset(voter.block.leaders if voter.block else ())
 
 
 def _advise_on_surplus(voters: Sequence[Voter]) -> str:
@@ -163,6 +174,8 @@ def check_nodes_can_elect(service: ServiceFacts, _action_plan: ActionPlan) -> li
     are_all_started = all(node.mode in EMBEDDED_MODES and node.running for node in service.nodes)
     if not (needs_them_to_serve and are_all_started and service.is_bound_live and service.is_down):
         return []
+    if not all(node.serving.may_be_stopped or node.workload for node in service.nodes):
+        return []  # A node may be serving, with votes of nodes that the inventory lacks.
     votes = sum(node.replicas for node in service.nodes)
     if votes >= service.quorum:
         return []

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ...bound import out_of_range, parse_number
 from ...findings import build_accepted_risk_note, build_note
+from ...gate.numbers import covers
 from ...gate.starts import check_one_source
 from ...refusal import Refusal
 from ...sources import EMBEDDED, format_timelock_source, list_namespaces
@@ -110,7 +111,7 @@ def _explain_why_unsuitable(service: ServiceFacts) -> str | None:
 
 def _check_number(service: ServiceFacts) -> Findings:
     named, highest = _get_named_number(service), service.store_reading.highest
-    if needs_number(service) and named < max(highest, 1):
+    if needs_number(service) and not covers(named, max(highest, 1)):
         found = (
             f"Neither the store nor TimeLock shows the highest timestamp of {service.name}. It is at least {highest}."
         )

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
 from ...failure_reason import describe_failure
-from ...gate.numbers import list_not_below
+from ...gate.numbers import covers, list_not_below
 from ...planning.action_plan import MIGRATE
 from ...planning.checks.record_checks import refuse_other_unfinished_run
 from ...planning.service_plan import ServicePlan
@@ -83,7 +83,7 @@ def raise_to(plan: ServicePlan, bound: int, fresh: int, margin: str, raised: boo
     """
     serving = plan.live and (not plan.nodes_to_stop or len(plan.nodes_to_stop) < len(plan.nodes))
     distance = 1 if serving else parse_number(margin, "margin") // 2
-    if fresh + distance <= int(bound):
+    if covers(int(bound), fresh + distance):
         return None
     if raised or serving:
         found = f"TimeLock is still in use: it is at {fresh}, too close to the bound {bound} that the rollback has set."

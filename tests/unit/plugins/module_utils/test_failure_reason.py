@@ -17,6 +17,7 @@ MADE_UP = "Task failed: Action failed: Unknown error."
     [
         ({"failed": True, "msg": "no such pool"}, "no such pool"),
         ({"failed": True, "include": "/x.yml", "reason": "Could not find or access '/x.yml'"}, "access '/x.yml'"),
+        ({"failed": True, "msg": "HTTP Error 500: Unknown error."}, "HTTP Error 500"),
         (None, "could not be included"),
         ({"censored": "the output has been hidden"}, "hidden"),
         ({"failed": True, "rc": 0, "msg": "", "failed_when_result": True}, "failed_when was true, after"),

@@ -72,7 +72,8 @@ def test_nodes_that_neither_answer_nor_have_their_port_are_restarted_one_at_a_ti
 
 
 @pytest.mark.parametrize(
-    ("failure", "turns"), [({}, ONE_BY_ONE), ({"status": 404}, ONE_BY_ONE), ({"status": 503}, [ALL])]
+    ("failure", "turns"),
+    [({}, ONE_BY_ONE), ({"status": 404}, ONE_BY_ONE), ({"timeout": 5}, ONE_BY_ONE), ({"status": 503}, [ALL])],
 )
 def test_nodes_are_restarted_together_only_if_their_failed_health_check_has_reached_them(
     failure: dict[str, int], turns: list[list[str]]

@@ -104,3 +104,37 @@ def test_an_abort_leaves_no_held_workload_down():
     fleet = fleets.way_out(held, {"orders": store}, fleets.TIMELOCK, way_out="abort", playing=["orders-1"])
     service = fleet["services"]["orders"]
     assert (service["todo"], service["nodes_staying_down"]) == ("put back", [])
+
+
+@pytest.mark.parametrize("place", range(4))
+def test_a_node_that_leads_itself_is_the_one_to_leave_wherever_the_inventory_lists_it(place):
+    made = fleets.of_modes(*["timelock"] * 4)
+    lone = made[place]
+    own = f"http://{lone['name']}:1"
+    lone["look"]["config"].update(leader_block={"local_server": own, "leaders": [own], "quorum": 1}, quorum=1)
+    urls = [f"http://{node['name']}.example.org:1" for node in made if node is not lone]
+    for node, url in zip((node for node in made if node is not lone), urls, strict=True):
+        node["look"]["config"].update(leader_block=block(url, urls), quorum=2)
+    [advice] = [refusal["do"] for refusal in roll_back(made)["refusals"] if refusal["code"] == "reverse-multi-node"]
+    assert advice.startswith(f"Shut {lone['name']} down for good")
+
+
+@pytest.mark.parametrize(("quorum", "down"), [(2, [3]), (0, [3]), (3, [1, 2, 3])])
+def test_nodes_that_would_start_are_said_to_stay_down_only_if_they_are_known_to_be_too_few(quorum, down):
+    made = fleets.nodes("held", "held", "held")
+    for node, was_running in zip(made, (True, True, False), strict=True):
+        node["look"]["config"]["quorum"] = quorum
+        node["look"]["probe"]["hold"]["was_running"] = was_running
+    stores = {"orders": fleets.store(record=fleets.record(), sessions=[])}
+    service = fleets.way_out(made, stores, fleets.TIMELOCK, way_out="abort")["services"]["orders"]
+    assert service["nodes_staying_down"] == [f"orders-{number}" for number in down]
+
+
+@pytest.mark.parametrize(("status", "may_shrink"), [(404, False), (503, True)])
+def test_a_node_that_may_serve_with_the_votes_of_unlisted_ones_is_not_told_to_elect_alone(status, may_shrink):
+    made = fleets.nodes("leader")
+    made[0]["look"]["config"]["quorum"] = 2
+    made[0]["look"]["probe"]["health"] = {"ok": False, "detail": "It fails.", "status": status}
+    made[0]["look"]["probe"]["process"]["listening_anywhere"] = True
+    refusals = fleets.orders(made, playing=["orders-1"])["refusals"]
+    assert any("an election of their own" in refusal["do"] for refusal in refusals) == may_shrink
