@@ -235,6 +235,14 @@ def test_a_lost_node_joins_the_others_again_whatever_it_has_missed(entries):
     assert len(simulation.world.listed) == 3
 
 
+@pytest.mark.parametrize("missed", ["an abort", "the end of a rollback", "a migration and its rollback"])
+def test_a_lost_node_that_comes_back_while_the_others_are_out_of_reach_joins_them_too(missed):
+    simulation = after(*_ABSENCES[missed], Event("come_back", THREE), Event("isolate", ONE), Event("isolate", TWO))
+    reader = follow_to_the_end(simulation, Reader.follow)
+    assert any("the configuration files that the others have" in advice for advice in reader.followed)
+    assert len(simulation.world.listed) == 3
+
+
 def test_of_an_embedded_node_and_its_clone_only_the_clone_is_told_to_leave():
     simulation = after()
     clone = _bring_machine(simulation, 0)

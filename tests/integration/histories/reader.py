@@ -313,7 +313,7 @@ class Reader:
         self._shut_down_for_good("them")
 
     @understands(
-        r"Bring (?:them back|the other nodes back, and put them into the service's group)\. If they are gone for good"
+        r"Bring (?:them|the other nodes) back(?:, and put them into the service's group)?\. If they are gone for good"
     )
     def _require_gone_for_good(self):
         self._subjects = [host for host in self._world.hosts if not host.is_on]
@@ -354,9 +354,10 @@ class Reader:
         self._confirmed |= {host.name for host in self._subjects}
 
     @understands(r"Fix the connection, and test it with .*?ping\. Only if the host is dead")
-    def _require_dead(self):
-        if any(host.is_on for host in self._subjects):
-            raise Violation("the reader cannot reach a host that runs")
+    def _reconnect_unless_dead(self):
+        if running := [host for host in self._subjects if host.is_on]:
+            self._simulation.replay([Event("come_back", host.name) for host in running])
+            raise _DoesNotApply
 
     @understands(r"Add that node to the service's group again\. If it is gone for good")
     def _list_again_unless_gone(self):
@@ -405,11 +406,23 @@ class Reader:
             raise _DoesNotApply
         self._copy_files(name, model)
 
-    @understands("Give the (new )?node the configuration files of another node")
+    @understands("Give the (new )?node the configuration files (?:of another node|that the others have)")
     def _copy_any_files(self, is_new):
         if is_new:
             self._subjects = self._newcomers
         self._copy_files("it", self._find_model().name)
+
+    @understands(
+        "If those are embedded, their leaders must list its address, and only its own file may have that as [^.]*"
+    )
+    def _take_own_place_if_embedded(self):
+        [host] = self._subjects
+        configuration = parse(host.content)
+        if configuration.namespace:
+            return
+        if url_of(host.number) not in configuration.leaders:
+            raise Violation("the advice does not say what becomes of a node without a place")
+        self._set_local_server()
 
     @understands("Pause whatever wrote the file, [^.]*. Then copy the kept file over it, but do not start the node")
     def _restore_kept_file(self):

@@ -138,3 +138,14 @@ def test_a_node_that_may_serve_with_the_votes_of_unlisted_ones_is_not_told_to_el
     made[0]["look"]["probe"]["process"]["listening_anywhere"] = True
     refusals = fleets.orders(made, playing=["orders-1"])["refusals"]
     assert any("an election of their own" in refusal["do"] for refusal in refusals) == may_shrink
+
+
+def test_a_workload_with_too_few_pods_for_an_election_is_migrated_once_the_missing_ones_are_deployed():
+    def migrate_with(replicas):
+        node = workload(config={"quorum": 2}, replicas=replicas, ready=replicas if replicas > 1 else 0)
+        node["look"]["config"]["shared"]["leader_count"] = 3
+        node["look"]["probe"]["health"] = {"ok": replicas > 1, "detail": "no quorum"}
+        return planned(node)
+
+    assert any(refusal["do"].startswith("Deploy the missing replicas") for refusal in migrate_with(1)["refusals"])
+    assert migrate_with(3)["todo"] == "migrate"
