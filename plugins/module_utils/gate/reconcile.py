@@ -204,6 +204,7 @@ def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | N
 def _place_by_reading(store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading) -> str:
     """Return where a ``node`` of the inventory may be, from its ``recorded`` source and from its file and process."""
     if _may_start_with_unread_file(store, node):
+        # Its host has answered, and its file is unreadable or is not what a run left. Somebody has been at it.
         return UNKNOWN
 
     # If the record still says EMBEDDED after the invalidation, no run has proved this node stopped. It may live on its
@@ -212,7 +213,10 @@ def _place_by_reading(store: StoreReading, used: Sequence[str], recorded: str, n
     expected = UNKNOWN if is_overtaken else recorded
 
     if node.source is None:
-        return expected  # Its file was not read, so the record speaks for it.
+        # Its host has not answered, or it has no file that it could start with. Nothing contradicts the record.
+        return expected
+
+    # Each of these returns the source of the node's file, or its entry, where that is shown. Otherwise it is UNKNOWN.
     # The first comes from the node's file, and the second from its marker. Either shows a hold.
     if node.is_held or node.is_held_and_down:
         return _place_held_node(store, used, expected, node, node.source)

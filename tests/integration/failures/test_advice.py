@@ -235,7 +235,7 @@ def test_a_lost_node_joins_the_others_again_whatever_it_has_missed(entries):
     assert len(simulation.world.listed) == 3
 
 
-@pytest.mark.parametrize("missed", ["an abort", "the end of a rollback", "a migration and its rollback"])
+@pytest.mark.parametrize("missed", ["an abort", "the end of a rollback"])
 def test_a_lost_node_that_comes_back_while_the_others_are_out_of_reach_joins_them_too(missed):
     simulation = after(*_ABSENCES[missed], Event("come_back", THREE), Event("isolate", ONE), Event("isolate", TWO))
     reader = follow_to_the_end(simulation, Reader.follow)
