@@ -175,14 +175,14 @@ class StoreReading(NamedTuple):
         return self.get_recorded("bound")
 
     @property
-    def highest_on_record(self) -> int:
+    def highest_of_bound_and_record(self) -> int:
         """The highest of the store's own number and those that runs have recorded. Clients' timestamps are left out."""
         return max(self.number, *map(self.get_recorded, self.record.get("numbers") or ()), 0)
 
     @property
     def highest(self) -> int:
         """The highest number that the store or its record knows."""
-        return max([self.highest_on_record, *self.witnesses])
+        return max([self.highest_of_bound_and_record, *self.witnesses])
 
 
 PUNCH_TABLE = "punch table"

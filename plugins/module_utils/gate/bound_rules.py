@@ -31,7 +31,10 @@ def require_usable(state: StoreState) -> None:
 
 
 def require_openable(state: StoreState) -> None:
-    """Refuse to open a store unless its bound is live. Opening only removes the mark that closes the store."""
+    """Refuse to open a store unless its bound is live. Opening only removes the mark that closes the store.
+
+    So an opening cannot stand in for a rollback, which needs the proofs of rules 4 and 5 to make a bound live.
+    """
     require_usable(state)
     if state.bound is None:
         raise Refusal("bound-moved", f"The store is {state.state}, so embedded nodes cannot use it.")
@@ -82,6 +85,9 @@ def require_proofs(store: StoreReading, proofs: Proofs, above: int | None) -> Gu
     """Rules 4 and 5: refuse unless the nodes are proved offline, and TimeLock is proved to be ``above`` a number.
 
     ``above`` is None for a change that does not depend on TimeLock.
+
+    Offline means held, gone and unconnected. The proofs must be recent, and all of one run. A waiver replaces a missing
+    one.
     """
     guard = proofs.find_guard()
 
@@ -131,7 +137,7 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
     # Rule 5: TimeLock is above the store's own number and all on record. The 1 leaves room for the caller, which makes
     # an empty or fallen bound live one higher in order to invalidate it. _punch is left out, since nodes that serve
     # keep writing later timestamps there.
-    proof = require_timelock(proofs, store.identity, store.highest_on_record + 1)
+    proof = require_timelock(proofs, store.identity, store.highest_of_bound_and_record + 1)
     guard = proofs.find_guard()
 
     # Rule 3.
@@ -152,6 +158,9 @@ def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
 
     Both let in clients that were kept out. Neither starts a node: each start needs a permit, and with it the check for
     a second timestamp service.
+
+    A run is refused unless the bound is live and has not fallen, the store is the only used source, and no node is on
+    another. Any caller is refused while a second timestamp service is on record behind the fence.
     """
     # Rule 6: no second timestamp service waits behind the fence.
     if refusal := second_service.check_fenced_service(store):

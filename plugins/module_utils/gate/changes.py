@@ -53,6 +53,7 @@ def decide_write(
 
     left_out: dict[str, str] = {}
     if start:
+        # Rules 3 to 6 for the source, which may refuse the whole write. Then rule 6, which only leaves nodes out.
         sources = _admit_source(sources, store, seen, Proofs.of_run(seen, guard, now), start)
         wanted = _list_wanted_nodes(seen.nodes, start)
         if start.source == EMBEDDED:
@@ -118,6 +119,9 @@ def _admit_source(sources: Sources, store: StoreReading, seen: Observations, pro
     """Refuse unless nodes may start on the source of ``start``. Return the record of the nodes that this rests on.
 
     Only the step that moves a service asks with ``may_change``, so a restore can never change the source.
+
+    There are three kinds of start. One on a new namespace needs rules 3 to 6. A rollback's embedded files need only
+    rule 3. One on the source in use needs ``check_start``.
     """
     source = start.source
     is_change = start.may_change and not starts.is_in_use(sources, store, seen.nodes, source)
@@ -147,9 +151,8 @@ def _admit_source(sources: Sources, store: StoreReading, seen: Observations, pro
     if refusal := check_start(sources, store, seen, source, proofs.now):
         raise refusal
     if source != EMBEDDED and proofs.timelock:
-        # TimeLock is trusted to keep its counter, so this needs no proof. But one that the run has must not show a
-        # loss.
-        starts.require_above(proofs, store, source, store.highest_on_record)
+        # TimeLock is trusted to keep its counter, so no proof is needed. But one that is there must not show a loss.
+        starts.require_above(proofs, store, source, store.highest_of_bound_and_record)
     return sources
 
 
@@ -175,7 +178,17 @@ def _believe_unproved_stops(sources: Sources, nodes: Readings, proofs: Proofs, s
 
 
 def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str, now: Stamp) -> Refusal | None:
-    """Return why a run may not start nodes on ``source`` without a change of the source; None if it may."""
+    """Return why a run may not start nodes on ``source`` without a change of the source; None if it may.
+
+    It refuses:
+
+    - embedded nodes beside a second timestamp service, whether that is behind the fence or has an unexplained block.
+      For such a block the sessions must be current and show nobody, and a foreign one also allows no gap unless the
+      operator confirms that client to be down (rule 6);
+    - any start if the store has a fault, or if the source is not the one in use (rule 5);
+    - embedded nodes on a bound that is not live, or has fallen below a known timestamp (rule 5);
+    - any start while a node that is not retired may be on another source (rule 3).
+    """
     if source == EMBEDDED and store.is_live:
         # Rule 6: an unknown client with a block of the bound would issue timestamps beside the nodes. One behind the
         # fence would come back with them, since a restore lifts the fence that the unfinished run has on record.
@@ -189,7 +202,10 @@ def check_start(sources: Sources, store: StoreReading, seen: Observations, sourc
 
 
 def _list_wanted_nodes(nodes: Readings, start: Start) -> list[str]:
-    """Return the nodes that the ``start`` would bring up. Each must be on record before that, whether named or not."""
+    """Return the nodes that the ``start`` would bring up. Each must be on record before that, whether named or not.
+
+    That is rule 2. A node that started with its group, and was not on record, could be missed at the next change.
+    """
     # Workloads that share a file get it, and start, together.
     groups = {name: (node.voter or {}).get("shared_file") or name for name, node in nodes.items()}
     named_groups = {groups[name] for name in start.nodes if name in groups}
@@ -208,7 +224,10 @@ def _list_wanted_nodes(nodes: Readings, start: Start) -> list[str]:
 
 
 def _record_permits(sources: Sources, source: str, names: Sequence[str]) -> Sources:
-    """Return the record of the nodes in which the ``names`` are on ``source``, and have a permit for it."""
+    """Return the record of the nodes in which the ``names`` are on ``source``, and have a permit for it.
+
+    That is rule 2: this is written before any of them can start.
+    """
     permitted = {**sources.permitted, **dict.fromkeys(names, source)}
     updated = sources.with_nodes(names, source)._replace(permitted=permitted)
     if source == EMBEDDED:
@@ -220,7 +239,10 @@ def _record_permits(sources: Sources, source: str, names: Sequence[str]) -> Sour
 
 
 def _find_files(node: NodeReading, source: str) -> dict[str, str]:
-    """Return the hashes of those files of the ``node`` that name the ``source``. Its permit allows no other file."""
+    """Return the hashes of those files of the ``node`` that name the ``source``. Its permit allows no other file.
+
+    That is rule 2: with any other file, the node would be on a source that the record does not give it.
+    """
     files = {}
     if node.source == source and node.sha256:
         files[OWN] = node.sha256

@@ -91,8 +91,7 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
 def _require_raise(store: StoreReading, proofs: Proofs, request: BoundRequest) -> Guard | None:
     """Rule 4: refuse to raise a live bound unless the nodes are offline. One that ran on would keep its lower block."""
     # A rollback that raises its bound needs a fresh timestamp of TimeLock, which the caller makes the new bound cover.
-    # Any above 0 will do. A rehearsal or a repair raises the bound of a service that is not on TimeLock, and needs
-    # none.
+    # Any above 0 will do. A rehearsal or a repair needs none, since its service is not on TimeLock.
     must_ask_timelock = request.is_rollback and not request.is_timelock_lost
     guard = require_proofs(store, proofs, above=0 if must_ask_timelock else None)
 

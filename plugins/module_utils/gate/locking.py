@@ -25,6 +25,9 @@ def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sou
     """Return the record of the nodes with which a run takes the lock. No permit of an earlier run is in it.
 
     ``is_same_cluster`` says whether the inventory names the TimeLock cluster that is on record.
+
+    That is rule 2's upper bound. Each node gets the source that the old record and its readings allow, or UNKNOWN. Only
+    a confirmed node leaves the record. The record also says whether the last block needs a check (rule 6).
     """
     confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
     trusted = _without_restored_record(store, seen)

@@ -99,7 +99,7 @@ def require_above_record(store: StoreReading, fresh: int | None) -> None:
     Such a bound does not cover what was issued. That does no harm if TimeLock's ``fresh`` timestamp does. Equal is
     enough here, since the run has used up ``fresh`` itself, and clients get only higher ones.
     """
-    recorded = store.highest_on_record
+    recorded = store.highest_of_bound_and_record
     if not covers(max(store.number, fresh or 0), recorded):
         raise _refuse_fallen_bound(store.number, recorded)
 

@@ -104,6 +104,8 @@ def _is_at_or_after(moment: Stamp, other: Stamp) -> bool:
     """Return whether a ``moment`` is not before the ``other``, by the seconds since the controller's boot.
 
     Nobody can set that clock. A run makes all its stamps on one controller, and ``check_age`` refuses another's.
+
+    Rule 4 orders holds, readings of the bound and checks of the sessions by this.
     """
     return moment["boot"] >= other["boot"]
 
@@ -157,6 +159,8 @@ def expire_readings(seen: Observations, now: Stamp) -> Readings:
     """Return the readings of the nodes, in which an old one shows neither that its node serves nor that it is down.
 
     Both would spare a check: a node that serves explains a block of the bound, and one that is down joins no election.
+
+    Both of those checks are rule 6's. The other fields of a reading stay as they are.
     """
     readings = dict(seen.nodes)
     for name, node in seen.nodes.items():
@@ -206,7 +210,11 @@ def list_early_stops(store: StoreReading, seen: Observations) -> list[str]:
 
 
 def require_proof(proofs: Proofs, kind: str, node: str | None = None) -> Proof | None:
-    """Return the recent proof of a ``kind``, for a ``node`` or for the service; None if it is missing and waived."""
+    """Return the recent proof of a ``kind``, for a ``node`` or for the service; None if it is missing and waived.
+
+    An old proof is refused even with a waiver, and a missing one without. This is how rule 4 takes each piece of
+    evidence.
+    """
     proof = proofs.find(kind, node)
     if proof:
         _require_recent(proof, proofs)
@@ -284,7 +292,11 @@ def require_offline(proofs: Proofs, store: StoreReading) -> None:
 
 
 def is_probe_trusted(proof: Proof, proofs: Proofs, store: StoreReading) -> bool:
-    """Return whether a ``proof`` counts. A probe that looks in the wrong place finds nothing, even if a node runs."""
+    """Return whether a ``proof`` counts. A probe that looks in the wrong place finds nothing, even if a node runs.
+
+    That is the part of rules 2 and 4 by which a stop counts only if its probe once saw the node, or the operator
+    vouches.
+    """
     if proof["kind"] == "hold":
         return True  # It has found the hold itself, and does not rest on finding nothing.
     if proof.get("seen_before"):

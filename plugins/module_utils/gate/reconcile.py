@@ -29,6 +29,8 @@ def get_trusted_entry(store: StoreReading, nodes: Readings) -> Mapping[str, Any]
     """Return the record's entry on the nodes; empty if a later write may be missing from it.
 
     The missing write could be a permit. The entry would then call a node held that has been started.
+
+    That is rule 2: the record must be an upper bound on where each node may be.
     """
     entry = store.entry
     if not entry:
@@ -164,7 +166,10 @@ def _collect_voters(store: StoreReading, on_record: Iterable[str], nodes: Readin
 
 
 def _get_source_in_use(store: StoreReading, used: Sequence[str]) -> str:
-    """Return the source that a node would be on if somebody gave it the file of the others; UNKNOWN if that is open."""
+    """Return the source that a node would be on if somebody gave it the file of the others; UNKNOWN if that is open.
+
+    It serves rule 2, for a node of which that is the most that can have happened.
+    """
     if store.is_live:
         return EMBEDDED  # A service on TimeLock would have an invalidated store.
     if len(used) == 1 and list_namespaces(used):
@@ -202,7 +207,10 @@ def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | N
 
 
 def _place_by_reading(store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading) -> str:
-    """Return where a ``node`` of the inventory may be, from its ``recorded`` source and from its file and process."""
+    """Return where a ``node`` of the inventory may be, from its ``recorded`` source and from its file and process.
+
+    The result is UNKNOWN unless the record and the reading together show one source, or a stop that still holds.
+    """
     if _may_start_with_unread_file(store, node):
         # Its host has answered, and its file is unreadable or is not what a run left. Somebody has been at it.
         return UNKNOWN

@@ -50,7 +50,11 @@ def list_proved_stopped(proofs: Proofs, store: StoreReading) -> list[str]:
 
 
 def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> Sources:
-    """Return the record of the nodes once those in ``stopped`` are proved to be held and gone."""
+    """Return the record of the nodes once those in ``stopped`` are proved to be held and gone.
+
+    That is rule 2: each becomes HELD, unless it has a permit. If no node can ever have used TimeLock, the invalidated
+    store is noted as the only used source.
+    """
     # A delayed command may still use a permit of this epoch. So a node that has one stays on its permit's source.
     entries = {name: sources.permitted.get(name, HELD) for name in stopped}
     updated = sources._replace(nodes={**sources.nodes, **entries})
@@ -83,7 +87,10 @@ def _is_timelock_proved_unused(
 
 
 def _after_failures(sources: Sources, nodes: Readings) -> Sources:
-    """Return the record of the nodes, widened for each node that may not be where the record says."""
+    """Return the record of the nodes, widened for each node that may not be where the record says.
+
+    That is rule 2: a wrong HELD would let the source change beside a node that runs. An UNKNOWN node blocks permits.
+    """
     for name, node in nodes.items():
         if node.is_in_doubt:
             # The change of its file, or its start, has failed in a way after which nobody knows what runs.

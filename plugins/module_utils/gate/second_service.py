@@ -174,7 +174,10 @@ def is_noted_behind_fence(store: StoreReading) -> bool:
 
 
 def _list_gaps(store: StoreReading, seen: Observations) -> list[str]:
-    """Return a sentence for each reason why the check of the sessions may have missed a client that lives."""
+    """Return a sentence for each reason why the check of the sessions may have missed a client that lives.
+
+    Any gap keeps the check from clearing a foreign block. Only the operator's confirmation does that then.
+    """
     gaps = list(seen.sessions.gaps)
     if store.is_fenced:
         gaps.append("The fence hides a client with the old login.")
@@ -188,7 +191,10 @@ def _list_gaps(store: StoreReading, seen: Observations) -> list[str]:
 
 
 def is_client_gone(store: StoreReading, seen: Observations, now: Stamp) -> bool:
-    """Return whether it is shown that no unknown client lives with a block of the bound."""
+    """Return whether it is shown that no unknown client lives with a block of the bound.
+
+    A yes lets the record count every block so far as explained, so that later starts need no check for it.
+    """
     if seen.sessions.clients:
         return False  # No confirmation counts against a session that was seen.
     if check_sessions_current(store, seen, now):
@@ -244,7 +250,11 @@ def _refuse_connected_client(sources: Sources, store: StoreReading, seen: Observ
 
 
 def check_second_service(sources: Sources, store: StoreReading, seen: Observations, now: Stamp) -> Refusal | None:
-    """Return a refusal if embedded nodes would start beside an unknown client that may have a block."""
+    """Return a refusal if embedded nodes would start beside an unknown client that may have a block.
+
+    If no block is unexplained, it passes. Otherwise the sessions must be recent, from after that block, and show
+    nobody. For a foreign block they must also have no gap, unless the operator confirms that client to be down.
+    """
     if refusal := find_second_service(sources, store, seen):
         return refusal
 

@@ -36,8 +36,8 @@ ELSEWHERE = "node elsewhere"
 def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
     """Rule 3: return a refusal if any node may be on another source than the one on which nodes are to start.
 
-    ``elsewhere`` has those nodes, each with its source, which may be UNKNOWN.
-    Two sources that serve at once know nothing of each other, so their timestamps overlap.
+    ``elsewhere`` has those nodes, each with its source, which may be UNKNOWN. Two sources that serve at once know
+    nothing of each other, so their timestamps overlap.
     """
     if not elsewhere:
         return None
@@ -65,7 +65,10 @@ def require_one_source(sources: Sources, source: str) -> None:
 
 
 def is_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> bool:
-    """Return whether the service is on ``source`` already, so that a start there is no change of the source."""
+    """Return whether the service is on ``source`` already, so that a start there is no change of the source.
+
+    A yes spares the proofs of rules 4 and 5. So it needs a sign that no other source can have issued more.
+    """
     is_only_used_source = list(sources.used) == [source]
     if source == EMBEDDED:
         return store.is_live and is_only_used_source
@@ -87,6 +90,9 @@ def check_source_in_use(sources: Sources, store: StoreReading, nodes: Readings, 
     """Rules 3 and 5: return why nodes may not start on ``source`` as things are; None if they may.
 
     Such a start needs no proof of a stop, because the source stays, and one source never goes back by itself.
+
+    It refuses a store with a fault, a source that is not in use, and a node on another source. For embedded nodes it
+    also refuses a bound that is not live, or that has fallen below a known timestamp.
     """
     if store.fault:
         return store.fault  # The bound is unreadable or contradictory, so nothing can be compared with it.
@@ -166,6 +172,8 @@ def require_above(proofs: Proofs, store: StoreReading, source: str, number: int)
     """Rule 5: refuse unless the namespace ``source`` is proved to be above ``number``.
 
     Each namespace has a counter of its own, so a fresh timestamp of another one proves nothing.
+
+    The proof must also be recent, and of this store. No waiver replaces it.
     """
     namespace = require_timelock(proofs, store.identity, number)["namespace"]
     if format_timelock_source(namespace) != source:
@@ -216,7 +224,11 @@ def _require_no_session(store: StoreReading, seen: Observations, proofs: Proofs)
 
 
 def list_nodes_that_may_run(sources: Sources, nodes: Readings) -> list[str]:
-    """Return the nodes on record that may have a process. A node that was not read is among them, unless it is HELD."""
+    """Return the nodes on record that may have a process. A node that was not read is among them, unless it is HELD.
+
+    Only rule 6 asks this, and no change of the source rests on it. These nodes count in the election, where one too few
+    could hide a second leader. And if enough of them may run, and one serves, they explain a new block.
+    """
     may_run = []
     for name, source in sources.nodes.items():
         if source == HELD:
