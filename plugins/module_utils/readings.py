@@ -139,7 +139,7 @@ class StoreReading(NamedTuple):
     def may_have_punch_above(self, number: int) -> bool:
         return not self.witnesses or max(self.witnesses) > number
 
-    def has_moved_from(self, number: int) -> bool:
+    def has_new_block_since(self, number: int) -> bool:
         """Return whether a block was taken since the bound was ``number``. A run adds 1 to cancel an invalidation."""
         return self.number > number + 1
 

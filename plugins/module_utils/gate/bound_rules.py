@@ -105,6 +105,14 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
 
     From then on any node with a file for TimeLock serves. So the store must have issued its last timestamp, and
     TimeLock must be above that.
+
+    Every caller needs proofs that its nodes are offline and that TimeLock is above the bound, or a waiver. A run is
+    also refused:
+
+    - without the proof of TimeLock, even with a waiver;
+    - if a node on record that is not retired is neither held nor on that namespace;
+    - if a foreign block is on record, unless the fence is up;
+    - if the leader block has a quorum of nodes that no proof covers, unless the fence is up or a waiver is given.
     """
     # Rules 4 and 5, for every caller.
     guard = require_proofs(store, proofs, above=store.number)
@@ -113,16 +121,15 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     if of_run := Sources.of_run(store, guard):
         # A run needs the proof of TimeLock even with a waiver. It also tells which namespace takes over.
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
-        # Rules 3 and 6. The caller may have left a node out of its proofs, but the record has them all. Only a retired
-        # node may be elsewhere, and only a fence makes up for an unknown client with a block.
+        # Rules 3 and 6. The caller may have left a node out of its proofs, but the record has them all.
         sources = after_stop(of_run, store, nodes={}, stopped=list_proved_stopped(proofs, store))
         starts.require_one_source(sources, format_timelock_source(namespace))
         second_service.require_no_hidden_service(sources, store, proofs)
         return guard
 
     # A user's own task keeps no record of the nodes. But an unknown client that an earlier run has recorded still
-    # counts, unless a proof of the sessions shows that it is gone. Such a proof exists only if the check covered
-    # every host of the store, and ``require_proofs`` has judged its age.
+    # counts, unless the fence is up, or the task has a proof of the sessions. ``require_proofs`` has judged that proof.
+    # It may rest on the operator's waiver or confirmation, which the gate then trusts.
     of_earlier_run = Sources.on_record(store)
     if of_earlier_run and of_earlier_run.is_foreign and not proofs.find(SESSIONS):
         second_service.require_no_hidden_service(of_earlier_run, store, proofs)

@@ -8,7 +8,7 @@ A proof is what a probe returns when its check has passed. proofs.py lists all k
 
 - ``hold``: a node cannot start;
 - ``process``: its process is gone;
-- ``sessions``: nobody is connected to the store, by a check that covered all its hosts;
+- ``sessions``: nobody is connected to the store, on any of its hosts but those that the operator vouches for;
 - ``kvs_sockets``: nothing on a node's host is connected to the store;
 - ``timelock``: a namespace has issued this ``fresh_timestamp``.
 
@@ -172,9 +172,11 @@ def expire_readings(seen: Observations, now: Stamp) -> Readings:
 def find_first_reading(store: StoreReading, seen: Observations) -> BoundReading | None:
     """Return the run's earliest reading of the bound after which nobody has taken a block; None if there is none.
 
+    A run's own raise by one is no block, so a reading outlasts that.
+
     Whoever has the last block took it before that reading. So a later check sees that client if it is connected.
     """
-    current = [reading for reading in seen.bounds if not store.has_moved_from(reading.number)]
+    current = [reading for reading in seen.bounds if not store.has_new_block_since(reading.number)]
     return min(current, key=lambda reading: reading.taken["boot"], default=None)
 
 

@@ -130,7 +130,7 @@ def has_foreign_block(sources: Sources, store: StoreReading) -> bool:
         return False  # No run has recorded a live bound, so nothing shows that a block was taken since.
     if store.is_as_repaired:
         return False  # A repair has raised the bound, and no client has moved it since.
-    return store.has_moved_from(sources.own_bound)
+    return store.has_new_block_since(sources.own_bound)
 
 
 def has_unexplained_block(sources: Sources, store: StoreReading, nodes: Readings) -> bool:
@@ -141,7 +141,7 @@ def has_unexplained_block(sources: Sources, store: StoreReading, nodes: Readings
     if has_foreign_block(sources, store):
         return True
 
-    if not store.is_live or not store.has_moved_from(sources.bound):
+    if not store.is_live or not store.has_new_block_since(sources.bound):
         return False  # No further block was taken.
     if may_nodes_serve(sources, nodes):
         return False  # Their own leader takes blocks, so a further one shows nothing.

@@ -215,7 +215,7 @@ def _require_no_session(store: StoreReading, seen: Observations, proofs: Proofs)
         raise refusal
 
     if proofs.find(SESSIONS):
-        return  # The check covered all hosts of the store, and would have shown a node that somebody has started again.
+        return  # That check covers other hosts too, and would have shown a node that somebody has started again.
 
     # The check had a gap, and gave no proof. Only the nodes' own stops cover them, so each must follow the last block.
     if early := list_early_stops(store, seen):
