@@ -88,7 +88,10 @@ def _describe(witness: Witness) -> str:
 
 
 def _refuse_fallen_bound(bound: int, recorded: int) -> Refusal:
-    """Return the refusal for a ``bound`` that is below a timestamp that an earlier run has ``recorded``."""
+    """Return the refusal for a ``bound`` that is below a timestamp that an earlier run has ``recorded``.
+
+    It only chooses the words. Its callers refuse to hand such a bound over, since TimeLock would be put too low.
+    """
     found = f"The store's bound is {bound}, but an earlier run has recorded the higher timestamp {recorded}."
     return Refusal("bound-below-record", found)
 
@@ -174,15 +177,14 @@ def check_timelock_is_highest(known: KnownNumbers, fresh: int, is_repair: bool =
 
 
 def _refuse_timelock(found: str) -> Refusal:
-    """Return the refusal for a TimeLock that is behind what the service has issued."""
+    """Return the refusal for a TimeLock that is behind what the service has issued. It only chooses the code."""
     return Refusal("timelock-behind-backup", found)
 
 
 def highest_of_rename(old: int, new: int, backup: int | None) -> int:
     """Return the higher of a fresh timestamp of the ``old`` namespace and one of the ``new``, in an unfinished rename.
 
-    Nodes may have used both. The caller gives the result to ``check_timelock_is_highest``, which refuses it unless it
-    is above all that the store and its record show.
+    Nodes may have used both. The callers refuse the result unless it is above all that the store and its record show.
     """
     if not is_above(old, backup or 0):
         return old  # It is not even above the invalidated bound, so TimeLock has lost data. ``new`` must not hide that.

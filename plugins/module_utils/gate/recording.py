@@ -124,6 +124,7 @@ def _update_bounds(before: Sources, after: Sources, store: StoreReading, seen: O
         # the operator says that the client has ended. So the two bounds need not remember its block.
         return after.with_bound_explained(store.number)
 
+    # A block that the nodes may have taken raises ``own_bound``. Any other stays above it, and so is foreign.
     updated = after._replace(own_bound=second_service.find_own_bound(before, after, store, seen, proofs))
 
     # The record remembers an unknown client, since a later run may be unable to see it. Sessions from before a hold
@@ -131,7 +132,9 @@ def _update_bounds(before: Sources, after: Sources, store: StoreReading, seen: O
     taken = seen.sessions.taken
     are_sessions_of_others = taken and proofs.follows_holds(taken)
     was_client_seen = are_sessions_of_others and second_service.find_second_service(updated, store, seen)
-    return updated._replace(is_foreign=bool(was_client_seen) or second_service.has_foreign_block(updated, store))
+    # This is also true if ``is_foreign`` is set already. So only the cases above ever clear an earlier finding.
+    has_foreign_block = second_service.has_foreign_block(updated, store)
+    return updated._replace(is_foreign=bool(was_client_seen) or has_foreign_block)
 
 
 def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> None:

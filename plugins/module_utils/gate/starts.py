@@ -132,7 +132,10 @@ def _check_namespace_in_use(sources: Sources, store: StoreReading, nodes: Readin
 
 
 def _list_namespaces_left(sources: Sources, source: str) -> list[str]:
-    """Return the namespaces that the service leaves if it moves to ``source``. The new counter must be above each."""
+    """Return the namespaces that the service leaves if it moves to ``source``.
+
+    Rule 5 puts the new counter above each. And each would still serve an overlooked node, so rule 4 needs full proofs.
+    """
     return [namespace for namespace in list_namespaces(sources.used) if namespace != source]
 
 
