@@ -80,6 +80,8 @@ def is_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: st
 
     # No run has recorded the change, as after a migration by hand. But if a node runs on the namespace, by its file and
     # by the record, it has happened anyway. A further node there adds no source, and rule 3 still refuses any other.
+    # The gate cannot tell whether that change was sound. It trusts the plan, which refuses files that name another
+    # namespace than the record does, and a namespace that is below what the store shows.
     return any(
         node.is_running and not node.is_held and node.source == source and sources.nodes.get(name) == source
         for name, node in nodes.items()

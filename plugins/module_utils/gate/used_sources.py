@@ -59,6 +59,7 @@ def _list_namespaces_beside_live_bound(
     """
     if store.unfinished == "reverse":
         # A rollback hands out its files before it raises the bound. So only its record tells what is still above.
+        # A stray file for TimeLock adds nothing: the rollback has closed the store, which keeps such a node waiting.
         return list_namespaces(read_used(store))
 
     of_files = [node.source for node in nodes.values()]
@@ -68,13 +69,13 @@ def _list_namespaces_beside_live_bound(
         return list_namespaces(of_files)
 
     if store.record.get("own_migration"):
-        # The run has let a node migrate the store by itself. It may have used the service's namespace at any time.
+        # The run has let a node migrate the store by itself. It may have used the service's namespace at any time,
+        # read or not. A migration permits no other namespace, so ``used_earlier`` has none to add.
         namespace = store.record.get("namespace")
         return list_namespaces([*of_files, format_timelock_source(namespace) if namespace else None])
     if has_unread_node:
         return list_namespaces([*of_files, *used_earlier])  # That node may be on any namespace that the run permitted.
-    # Every node was read. One that was on TimeLock still has that file. That nobody has swapped it back is a known
-    # limit.
+    # Every node was read, and one that was on TimeLock still has that file. A file swapped back is a known limit.
     return list_namespaces(of_files)
 
 
