@@ -270,7 +270,7 @@ def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
     if of_sessions is None:
         return []  # The operator has waived it.
 
-    # The sessions of another store, or of this one before a failover, say nothing about its clients now.
+    # This refuses the sessions of another store, or of this one before a failover or a reset. They are not its clients.
     require_same_store(of_sessions.get("kvs_identity") or {}, identity)
     require_after_holds(of_sessions, proofs)
     return [of_sessions]
@@ -338,6 +338,7 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
 
     require_above_bound(fresh, above)
     _require_recent(proof, proofs)
-    # A proof that names another store, or none, may be about another service's namespace.
+    # This refuses a proof that names another store or none, which may be about another service's namespace. It also
+    # refuses one from before a failover or a reset of this store, after which the bound may not be the one compared.
     require_same_store(proof.get("kvs_identity") or {}, identity)
     return proof

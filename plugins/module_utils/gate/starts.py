@@ -126,7 +126,11 @@ def _check_store_in_use(sources: Sources, store: StoreReading, nodes: Readings) 
 
 
 def _check_namespace_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> Refusal | None:
-    """Rule 5: return a refusal unless the namespace ``source`` is in use. Any other may be below what was issued."""
+    """Rule 5: return a refusal unless the namespace ``source`` is in use. Any other may be below what was issued.
+
+    It is in use if it is the only used source. It also is if the store is invalidated and a node runs on it, as after
+    a migration by hand, which the plan has checked.
+    """
     if is_in_use(sources, store, nodes, source):
         return None
     found = f"Nothing shows that the namespace {get_namespace(source)} is above every timestamp issued so far."
