@@ -53,7 +53,12 @@ def judge_election(voters: Sequence[Voter]) -> Election:
     """Return whether two processes of the ``voters`` can lead at once.
 
     The result has a ``split`` if they can, and a ``doubt`` if the files hide the answer; nodes then start, with a note.
-    It has neither if one election covers them all.
+    It has neither if one election covers them all. With two processes or more, each of these is a split:
+
+    - one has no leader block;
+    - several need only their own vote, or one does beside a list that is hidden;
+    - two vote in the same name, or more use a list than it has entries;
+    - two can each get a quorum, with no process in common.
     """
     processes = {voter.name: _count_processes(voter) for voter in voters}
     total = sum(processes.values())

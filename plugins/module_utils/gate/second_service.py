@@ -77,8 +77,9 @@ def may_nodes_elect(sources: Sources, nodes: Readings) -> bool:
 def _find_smallest_quorum(sources: Sources) -> float:
     """Return the fewest votes with which any node on record becomes leader, and so takes a block.
 
-    Too low a result leaves a foreign block in doubt. Too high a one calls the nodes' own block foreign, which only
-    costs a confirmation.
+    A new block is foreign if fewer nodes than this were free. If a quorum is hidden, the result is a guess. Too high a
+    guess only costs a confirmation. With too low a one the block is in doubt: a session that is seen still blocks a
+    start, and rule 4 still guards a change of the source. Only a client behind a gap is then missed, a known limit.
     """
     # A node without a leader block needs only itself.
     quorums = [voter.block.quorum if voter.block else 1 for voter in sources.list_voters(sources.nodes)]
