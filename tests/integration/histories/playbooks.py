@@ -13,9 +13,10 @@ import functools
 from pathlib import Path
 from typing import NamedTuple
 
+import jinja2
 import yaml
 
-from .templates import ASSIGNED, GLOBALS, OMIT, Scope, compile_value, compile_variables
+from .templates import ASSIGNED, GLOBALS, OMIT, Scope, Undefined, compile_value, compile_variables
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLES = ("atlasdb", "timelock")
@@ -258,5 +259,8 @@ class Interpreter:
 
 
 def arguments_of(task, value_of):
-    """Return the rendered arguments of ``task``, without the omitted ones."""
-    return {name: value for name, render in task.arguments if (value := render(value_of)) is not OMIT}
+    """Return the rendered arguments of ``task``, without the omitted ones. Ansible sends no undefined one."""
+    arguments = {name: value for name, render in task.arguments if (value := render(value_of)) is not OMIT}
+    if undefined := [name for name, value in arguments.items() if isinstance(value, Undefined)]:
+        raise jinja2.UndefinedError(f"{task.action} has undefined arguments: {', '.join(undefined)}")
+    return arguments
