@@ -56,7 +56,7 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
     """Return how high the live bound must be; or refuse unless the old source is unused, and the bound above it.
 
     ``proofs`` show the nodes offline, and have TimeLock's last timestamp. ``of_files`` has a ``configured`` proof for
-    each node that has got its embedded file. Only a rollback needs those.
+    each node that has got its embedded file. Only a rollback needs those. A waiver replaces a missing proof.
     """
     if request.is_rollback:
         # When the store becomes live, no node may have a file for TimeLock, not even saved behind a hold.
@@ -67,7 +67,8 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
     else:
         guard = require_reactivation(store, proofs, request.at_least, request.is_timelock_lost)
 
-    # Rule 1: if there are proofs of the files, they must be this run's. Another run's may have been undone since.
+    # Rule 1: whoever closes the store may give proofs of the files, and they must be this run's. Another run's may have
+    # been undone since.
     if request.guarded and guard_of(of_files.offline) not in (None, guard):
         raise Refusal("operator-lock-lost", "Another run made the checks of the nodes' files.", ONE_RUN)
 
@@ -81,7 +82,8 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
         return LiveBound(at_least, guard, must_watch_punches=False)
 
     # A waiver may have replaced the proofs of the stops. The caller must then watch _punch, and refuse if a client
-    # writes there. A renewal is exempt, since its nodes go on serving on TimeLock.
+    # writes there. A renewal is exempt, here and from ``require_above_issued``: it is a raise by one that is only made
+    # to invalidate the store again, while the nodes go on serving on TimeLock. No run starts a node on that bound.
     are_stops_proved = has_each("process", proofs.nodes, proofs.offline)
     must_watch_punches = not are_stops_proved and not _is_renewal(store, at_least)
     # In any case the bound covers the highest timestamp that the store or its record shows.
