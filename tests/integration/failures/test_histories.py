@@ -80,6 +80,10 @@ def test_the_oracle_sees_two_serving_nodes_stop_for_a_port_too_many_without_the_
         assert replay(history).kind == STOPS_TWO
 
 
+def test_a_migration_that_meets_a_wrong_port_at_its_starts_says_so_and_ends_once_that_is_corrected():
+    assert not replay(History((killed("migrate.yml", "read_back"), Event("name_a_port_too_many"))))
+
+
 def test_a_health_url_with_a_wrong_port_costs_the_restart_of_one_node(monkeypatch):
     simulation = after(MIGRATE)
     before = [host.client for host in simulation.world.hosts]

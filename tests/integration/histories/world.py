@@ -415,6 +415,9 @@ class World:
         if host.log:
             self.failed_starts.add((host.number, host.log))
             return
+        if WRONG_PORT in self.named_ports:
+            # The process comes up, but a run waits in vain for that port.
+            self.failed_starts.add((host.number, "a port is missing"))
         self.now, self.pids = self.now + 0.1, self.pids + 1
         if configuration.namespace:
             self.last_for_timelock = host.content
