@@ -81,7 +81,8 @@ def test_the_oracle_sees_two_serving_nodes_stop_for_a_port_too_many_without_the_
 
 
 def test_a_migration_that_meets_a_wrong_port_at_its_starts_says_so_and_ends_once_that_is_corrected():
-    assert not replay(History((killed("migrate.yml", "read_back"), Event("name_a_port_too_many"))))
+    entries = (killed("migrate.yml", "read_back"), Event("name_a_port_too_many"))
+    assert not replay(History(entries, options=("no rollback after a failed start",)))
 
 
 def test_a_health_url_with_a_wrong_port_costs_the_restart_of_one_node(monkeypatch):
