@@ -36,7 +36,7 @@ def infer_sources(store: StoreReading) -> dict[str, str]:
 
 def infer_handed_over(store: StoreReading) -> dict[str, str]:
     """Return the sources in a migration that has invalidated its final bound: no node has a block of the store."""
-    is_final = store.state == INVALIDATED and store.get_recorded("fresh") <= store.number == store.get_recorded("bound")
+    is_final = store.state == INVALIDATED and store.get_recorded("fresh") <= store.number == store.final_bound
     if not is_final or store.unfinished != "migrate" or store.record.get("repair"):
         return {}
     return dict.fromkeys(store.record.get("nodes", ()), format_timelock_source(store.record.get("namespace")))
@@ -61,9 +61,9 @@ def infer_used(
 
 def infer_bounds(store: StoreReading, nodes: Iterable[str]) -> Sources:
     """Return a record with the live bound as it was when the ``nodes`` last could serve. A final bound held them."""
-    before = max(store.get_recorded("bound"), int(store.record.get("bound_before") or 0))
+    before = max(store.final_bound, int(store.record.get("bound_before") or 0))
     # A rollback has not recorded its bound. Only a punch can show that the last block is in use.
     by_direction = {"migrate": before, "reverse": store.number - BUFFER if store.witnesses else 0}
     bound = by_direction.get(store.unfinished or "") or store.number
-    sources = dict.fromkeys(nodes, HELD if bound == store.get_recorded("bound") else EMBEDDED)
+    sources = dict.fromkeys(nodes, HELD if bound == store.final_bound else EMBEDDED)
     return Sources(sources, (), {}, bound=bound, own_bound=bound if store.unfinished == "migrate" else 0)

@@ -78,7 +78,7 @@ class NodeReading(NamedTuple):
 Readings = Mapping[str, NodeReading]
 
 NOT_READ = NodeReading()
-"""The reading of a node that the inventory lacks. It shows neither that the node runs, nor that it is down."""
+"""The reading of a node that nobody has looked at. It shows neither that the node runs, nor that it is down."""
 
 
 class SessionsReading(NamedTuple):

@@ -36,6 +36,11 @@ class LeaderBlock(NamedTuple):
         return len(self.leaders) or max(2 * self.quorum - 1, 0)
 
     @property
+    def shows_all_names(self) -> bool:
+        """Whether it shows every leader and which of them is its own node. A placeholder would hide that."""
+        return self.local_server in self.leaders and PLACEHOLDER not in "".join(self.leaders)
+
+    @property
     def shuts_out_strangers(self) -> bool:
         """Whether each process picks its ``localServer`` from the list. The client does not start with any other."""
         is_fixed_list = any(not (PLACEHOLDER in url or is_loopback(url)) for url in self.leaders)

@@ -264,8 +264,7 @@ def _is_known(block: LeaderBlock) -> bool:
 
     If it does not, to find no split proves nothing, and the election is reported as not checked.
     """
-    has_placeholder = PLACEHOLDER in "".join(block.leaders)
-    return bool(block.quorum) and block.local_server in block.leaders and not has_placeholder
+    return bool(block.quorum) and block.shows_all_names
 
 
 def _sum_processes(candidates: Sequence[_Candidate]) -> int:

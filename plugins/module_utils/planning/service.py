@@ -12,7 +12,7 @@ from typing import Iterable, cast
 
 from ..findings import Finding
 from ..gate.starts import LEFT_SOURCE, check_one_source
-from ..readings import NodeReading
+from ..readings import NOT_READ
 from ..refusal import Refusal
 from ..stores.record import FenceOldAndNewLogins
 from . import timestamp_sources
@@ -105,9 +105,11 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     drifted += find_reverted_workloads(service)
     refusals = add_recreate_advice(service, refusals)
     refusals, drifted = add_pod_details_to_refusals(service, refusals), add_pod_details_to_refusals(service, drifted)
-    plan = _seen(service)._replace(
-        refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted]
-    ).copy_with_notes(notes)
+    plan = (
+        _seen(service)
+        ._replace(refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted])
+        .copy_with_notes(notes)
+    )
     plan = plan._replace(nodes_staying_down=list_nodes_staying_down(service, present, course, todo))
     return _with_procedure(_with_run(plan, present, course, todo), service, present)
 
@@ -132,7 +134,7 @@ def _shown_by_absent(
 
     Such a node need not be ready, or reach TimeLock. What its files, its process and its epoch show still counts.
     """
-    unread = {node.name: NodeReading() for node in service.nodes if node.name in present.absent and not node.config}
+    unread = {node.name: NOT_READ for node in service.nodes if node.name in present.absent and not node.config}
     if len(unread) == len(present.absent):
         return []
     read = replace(service, nodes=tuple(node for node in service.nodes if node.name not in unread), absent=unread)

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from ..gate.starts import list_nodes_that_may_run
 from .action_plan import RAISE_BOUND, REHEARSE, REPAIR_ONLINE, RUN_ACTIONS, ActionPlan
 from .checks.election_checks import find_nodes_outside_election, list_voters_of_restore
@@ -20,7 +22,10 @@ def list_nodes_staying_down(service: ServiceFacts, present: ServiceFacts, course
     """
     if todo not in RUN_ACTIONS:
         return []
-    running = [node for node in present.nodes if _runs_afterwards(present, course, todo, node)]
+    outside: Collection[str] = ()
+    if _starts_only_what_ran(present, course, todo):
+        outside = find_nodes_outside_election(present, list_voters_of_restore(present), course.stop)
+    running = [node for node in present.nodes if _runs_afterwards(present, course, todo, node, outside)]
     if _ends_embedded(present, course, todo) and not _can_elect_leader(present, running):
         running = []
     down = [node.name for node in present.nodes if node not in running]
@@ -29,7 +34,10 @@ def list_nodes_staying_down(service: ServiceFacts, present: ServiceFacts, course
     return sorted({*down, *service.awaited_node_names})
 
 
-def _runs_afterwards(service: ServiceFacts, course: ActionPlan, todo: str, node: Node) -> bool:
+def _runs_afterwards(
+    service: ServiceFacts, course: ActionPlan, todo: str, node: Node, outside: Collection[str]
+) -> bool:
+    """Return whether the ``node`` runs after the run. A restore keeps those ``outside`` the election held."""
     if todo == REPAIR_ONLINE:  # It stops and starts no node.
         return not node.is_down
     # A restore needs no new file, and so takes back the nodes that its procedure would have left out.
@@ -37,7 +45,7 @@ def _runs_afterwards(service: ServiceFacts, course: ActionPlan, todo: str, node:
         return node.name not in course.stop and not node.is_down
     if not _starts_only_what_ran(service, course, todo):
         return True
-    if node.name in find_nodes_outside_election(service, list_voters_of_restore(service), course.stop):
+    if node.name in outside:
         return False
     if node.workload:  # It gets back the replicas that it had.
         return node.replicas > 0

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ...findings import ELECTION, build_note, build_unchecked_note
 from ...gate.election import choose_one_election, judge_election
 from ...gate.second_service import SECOND_SERVICE_CODE
-from ...readings import NodeReading
+from ...readings import NOT_READ
 from ...refusal import Refusal
 from ...sources import EMBEDDED
 from ...voters import LeaderBlock, Voter, strip_scheme
@@ -104,7 +104,7 @@ def list_unlisted(service: ServiceFacts) -> list[str]:
 
 
 def _list_unread_voters(service: ServiceFacts, names: Iterable[str]) -> list[Voter]:
-    return [service.sources.get_voter(name, NodeReading()) for name in names]
+    return [service.sources.get_voter(name, NOT_READ) for name in names]
 
 
 def find_nodes_outside_election(
@@ -129,7 +129,7 @@ def _list_surplus(voters: Sequence[Voter]) -> list[str]:
 
     All others stay, since a single node cannot win an election of three.
     """
-    # Of a node and its clone, the one to keep is the one that the others reach under their localServer.
+    # The original is kept and its clone leaves, since the others reach only the original under that localServer.
     in_order = sorted(voters, key=lambda voter: not _is_at_its_local_server(voter))
     # Those that come first decide which election stays. So each list of leaders gets a turn, and the one wins that
     # keeps the most nodes.

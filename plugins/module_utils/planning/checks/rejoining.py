@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...readings import NodeReading
-from ...voters import PLACEHOLDER, LeaderBlock, is_loopback
+from ...readings import NOT_READ
+from ...voters import LeaderBlock, is_loopback
 from ..facts import ServiceFacts
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 
@@ -118,7 +118,7 @@ def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], 
         return f"The service's embedded node runs alone, with no election for a second node. {_advise_removal(node)}"
     if not _can_be_copied(blocks):
         return f"The others' leader blocks differ, so none can be copied. {_advise_removal(node)}"
-    if not all(map(_is_known, blocks)):
+    if not all(block.shows_all_names for block in blocks):
         lacks_place = f"the others' leaders lack the address of {node.name}, or another node has that as localServer"
     elif places := _list_free_places(service, node, blocks[0]):
         lacks_place = f"the address of {node.name} is not {' or '.join(places)}"
@@ -147,14 +147,9 @@ def _can_be_copied(blocks: Sequence[LeaderBlock]) -> bool:
     return loopbacks in (set(), leaders)
 
 
-def _is_known(block: LeaderBlock) -> bool:
-    """Return whether the ``block`` shows its places and its owner's, which a placeholder would hide."""
-    return block.local_server in block.leaders and PLACEHOLDER not in "".join(block.leaders)
-
-
 def _list_free_places(service: ServiceFacts, node: Node, block: LeaderBlock) -> list[str]:
     """Return the leaders of ``block`` that are the localServer of no other node, whether it was read or runs unread."""
-    voters = {name: service.sources.get_voter(name, NodeReading()) for name in service.sources.find_elsewhere(HELD)}
+    voters = {name: service.sources.get_voter(name, NOT_READ) for name in service.sources.find_elsewhere(HELD)}
     voters.update({other.name: other.voter for other in service.readable_nodes})
     taken = {voter.block.local_server for name, voter in voters.items() if voter.block and name != node.name}
     return [url for url in block.leaders if url not in taken]

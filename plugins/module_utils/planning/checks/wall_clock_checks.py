@@ -348,7 +348,7 @@ def find_two_blocks_in_use(service: ServiceFacts) -> list[Refusal]:
     clocks = [_get_node_clock_ms(node) for node in service.nodes if "clock" in node.probe]
     lag = max(filter(None, intervals)) * 3 // 2 + _measure_clock_skew([*clocks, snapshot["now"]])
     # Up to the recorded bound, a timestamp may be that of a node which waits on a closed store.
-    rows = [row for row in snapshot["of_embedded"] if row["timestamp"] > service.store_reading.get_recorded("bound")]
+    rows = [row for row in snapshot["of_embedded"] if row["timestamp"] > service.store_reading.final_bound]
     first = min((row for row in rows if bound - BUFFER < row["timestamp"] <= bound), key=itemgetter("at"), default=None)
     last = max((row for row in rows if row["timestamp"] <= bound - BUFFER), key=itemgetter("at"), default=None)
     if not (first and last and last["at"] > max(first["at"] + lag, snapshot["now"] - lag)):
