@@ -20,7 +20,7 @@ TAKE_OVER_OPTION = "timelock_take_over_run"
 def _advise_take_over(run_id: str) -> str:
     return (
         f"{_AWAIT_HOLDER} If that run has died, add {format_words([Variable(TAKE_OVER_OPTION, run_id)])} to the"
-        " command. To only release the lock, see 'A dead run left its lock' in the runbook."
+        " command. To only release the lock, see 'A dead run left its lock' in the manual."
     )
 
 
@@ -63,7 +63,7 @@ CODES = {
     "delegate-elsewhere": "Set timelock_via to that host, and remove timelock_delegate.",
     "inventory-changed": (
         "Add that node to the service's group again. If it is gone for good, name it in timelock_confirmed_down: see"
-        " 'A node is gone for good' in the runbook."
+        " 'A node is gone for good' in the manual."
     ),
     "inventory-namespace-shared": (
         "If they are one service, give all its nodes one atlasdb_service_name. If not, check atlasdb_config_path,"
@@ -84,18 +84,18 @@ CODES = {
     ),
     "config-mixed-active": (
         "Stop the service on all nodes. Before you change any file, find out whether a node has served on TimeLock: see"
-        " 'Nodes use both sources' in the runbook."
+        " 'Nodes use both sources' in the manual."
     ),
     "config-changed": (
         "Find what changed the file, and pause it. If the status shows the node as held, see 'Nodes stay held' in the"
-        " runbook."
+        " manual."
     ),
     "config-not-writable": (
         "Free disk space, or let Ansible write in the file's folder: set ansible_become, or correct the permissions."
     ),
     "config-version-unknown": "Set atlasdb_version to the version of the service's AtlasDB client, such as 0.905.0.",
     "hold-impossible": (
-        "If the status shows the node as held, see 'Nodes stay held' in the runbook first. Make the configuration a"
+        "If the status shows the node as held, see 'Nodes stay held' in the manual first. Make the configuration a"
         " plain file that nothing else writes, or name the real file in atlasdb_config_path."
     ),
     "service-is-one-instance": (
@@ -106,11 +106,11 @@ CODES = {
     ),
     "config-remote-timestamps": (
         "Migrate this service by hand, before the service that gives it timestamps: see 'A service takes its timestamps"
-        " from another one' in the runbook."
+        " from another one' in the manual."
     ),
     "config-has-dependents": (
         "Move the services that take their timestamps from this one first: see 'A service takes its timestamps from"
-        " another one' in the runbook."
+        " another one' in the manual."
     ),
     "config-other-timelock": (
         "Find out which TimeLock is right: the inventory's servers, or those in the nodes' configuration. Correct the"
@@ -141,46 +141,46 @@ CODES = {
     ),
     "kvs-published": "Run the statements in this message, first on each subscriber and then on the publisher.",
     "kvs-identity": (
-        "If the database was restored or failed over, see 'The store was replaced' in the runbook. Otherwise name the"
+        "If the database was restored or failed over, see 'The store was replaced' in the manual. Otherwise name the"
         " primary that the service itself uses, with hosts and port in atlasdb_kvs_overrides."
     ),
     "kvs-lock-held": "If that database session is not needed, end it; otherwise wait for it.",
-    "store-copied": "Stop the service's nodes, and see 'The store is a copy' in the runbook.",
+    "store-copied": "Stop the service's nodes, and see 'The store is a copy' in the manual.",
     "store-reactivated": (
         "Start no node with an embedded configuration. Find out how the store became active, and follow 'Somebody"
-        " restored a backup' in the runbook."
+        " restored a backup' in the manual."
     ),
     "timestamps-went-back": (
         "Stop every node of the service now, and start none: each new timestamp may have been issued before. See"
-        " 'Timestamps went back' in the runbook."
+        " 'Timestamps went back' in the manual."
     ),
     "new-but-not-empty": "Remove atlasdb_service_is_new: this service has data.",
     "bound-absent": (
         "Check database, login, search path and table prefix, in the service's configuration and in"
         " atlasdb_kvs_overrides. If the service has never run, set atlasdb_service_is_new to true. If its table is"
-        " lost, see 'Repair the bound by hand' in the runbook."
+        " lost, see 'Repair the bound by hand' in the manual."
     ),
-    "bound-ambiguous": "Change nothing, and restart no node. See 'Repair the bound by hand' in the runbook.",
+    "bound-ambiguous": "Change nothing, and restart no node. See 'Repair the bound by hand' in the manual.",
     "bound-unreadable": (
-        "Start nothing. Find the number in a backup of the database, and see 'Repair the bound by hand' in the runbook."
+        "Start nothing. Find the number in a backup of the database, and see 'Repair the bound by hand' in the manual."
     ),
     "bound-manual-backup": (
         "Start nothing. The backup of the bound is in the wrong column. The playbook repair moves it, and tells you"
         " what to confirm."
     ),
     "bound-renamed": (
-        "Start nothing. Find out who renamed the column, and see 'Repair the bound by hand' in the runbook."
+        "Start nothing. Find out who renamed the column, and see 'Repair the bound by hand' in the manual."
     ),
-    "bound-length": "AtlasDB 0.32.0 wrote the bound in an old format. See 'Repair the bound by hand' in the runbook.",
+    "bound-length": "AtlasDB 0.32.0 wrote the bound in an old format. See 'Repair the bound by hand' in the manual.",
     "bound-out-of-range": (
         "AtlasDB does not issue such a number. Find out who wrote or set it, before you start or change anything."
     ),
     "bound-below-record": (
-        "The store was reset to an older state. Start nothing, and see 'Somebody restored a backup' in the runbook."
+        "The store was reset to an older state. Start nothing, and see 'Somebody restored a backup' in the manual."
     ),
     "bound-contradicted": (
         "Start and change nothing yet. Find out which client issued timestamps above the bound, or whether the database"
-        " was restored: see 'Status says wrong' in the runbook."
+        " was restored: see 'Status says wrong' in the manual."
     ),
     "bound-moved": (
         "Find what changed the store (usually an AtlasDB client that still runs), and stop it. Start no node by hand."
@@ -212,9 +212,9 @@ CODES = {
     ),
     "timelock-behind-backup": (
         "Start nothing. If the inventory names another cluster than the service's, correct it. If the store was filled"
-        " from another installation, see 'The store is a copy' in the runbook. If TimeLock once had these timestamps,"
+        " from another installation, see 'The store is a copy' in the manual. If TimeLock once had these timestamps,"
         " restore TimeLock's data first. If no client ever used it, see step 4 of 'Timestamps went back' in the"
-        " runbook."
+        " manual."
     ),
     "timelock-too-old": "Upgrade TimeLock to 0.643.0 or later first.",
     "timelock-client-limit": "Raise max-number-of-clients, or allow new clients, on every TimeLock server.",
@@ -229,7 +229,7 @@ CODES = {
     "timelock-not-quiet": "Find the client that still takes timestamps from this namespace, and stop it.",
     "timelock-went-backwards": (
         "Start nothing. This TimeLock issues timestamps out of order. Check that the server list names one cluster. If"
-        " it does, stop every service that uses it, and see 'Timestamps went back' in the runbook."
+        " it does, stop every service that uses it, and see 'Timestamps went back' in the manual."
     ),
     "node-unreachable": (
         "Fix the cause, so that Ansible can check the node. Leave the node in its group: it may be running."
@@ -290,7 +290,7 @@ CODES = {
     ),
     "migration-by-hand": (
         "Start no node yet. If one may have served on TimeLock, see 'Files for TimeLock, and an active store' in the"
-        " runbook. Otherwise give each node the configuration file that it had before, and start them."
+        " manual. Otherwise give each node the configuration file that it had before, and start them."
     ),
     "migration-unsuitable": "Set timelock_migration to manual, the default: the run then migrates the store itself.",
     "migration-not-done": (
@@ -304,7 +304,7 @@ CODES = {
     ),
     "invalidated-after-rollback": (
         "Find in the nodes' logs whether one served with embedded timestamps after the first start on TimeLock. See"
-        " 'The store was invalidated after a rollback' in the runbook."
+        " 'The store was invalidated after a rollback' in the manual."
     ),
     "node-on-old-service": (
         "Stop that node now: it still issues embedded timestamps from memory. Do not start it by hand: the next"
@@ -349,10 +349,10 @@ CODES = {
         "Remove nothing from the servers, and migrate no service yet. Fix the failure above: the next run finishes the"
         " bootstrap."
     ),
-    "workload-denied": "Log in to the cluster, and give that login the Role under 'Kubernetes' in docs/privileges.md.",
+    "workload-denied": "Log in to the cluster, and give that login the Role under 'Kubernetes' in the manual.",
     "workload-managed": "Pause that operator or tool during the run, and name it in atlasdb_kubernetes_paused.",
     "workload-rollout": "Wait until the rollout has ended, or undo it.",
-    "workload-unsupported": "Leave the workload as it is, and see the limits in docs/kubernetes.md for an alternative.",
+    "workload-unsupported": "Leave the workload as it is, and see 'Limits' in the manual for an alternative.",
     "config-shared": (
         "Delete the other pod or workload that mounts the file until the run has ended. If it never reads the file,"
         " have its volume list only the items that it needs."
@@ -362,7 +362,7 @@ CODES = {
     ),
     "repair-unsuitable": "Check that --limit names the right service. Then do what its status says.",
     "reverse-not-migrated": "There is nothing to roll back, so no action is needed.",
-    "reverse-timelock-lost": "Restore TimeLock first. If it is gone for good, see 'TimeLock is lost' in the runbook.",
+    "reverse-timelock-lost": "Restore TimeLock first. If it is gone for good, see 'TimeLock is lost' in the manual.",
     "rename-unclear": "Name one service with --limit, and its new namespace with timelock_rename_to.",
     "rename-not-migrated": "Migrate the service first: only a service on TimeLock can be renamed.",
     "rename-unfinished": "Finish the service's unfinished rename first, or abort it.",

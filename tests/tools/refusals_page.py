@@ -12,18 +12,16 @@ import re
 import sys
 from collections.abc import Mapping
 from pathlib import Path
+from types import ModuleType
 
 import yaml
 
 ROOT = Path(__file__).parents[2]
 PAGE = ROOT / "docs/refusals.md"
-RUNBOOK = ROOT / "docs/runbook.md"
 MEANINGS = Path(__file__).with_suffix(".yml")
 NAMES = re.compile(
     r"ansible-doc -t role(?: atlasdb[a-z.]+)+|ss -t[a-z]+|--limit\b|\b[a-z]+_[a-z_]+(?:\.yml)?|\b[a-z]+\.(?:yml|txt)\b"
 )
-IN_RUNBOOK = re.compile(r"'([^']+)' in the runbook")
-OTHER_PAGE = re.compile(r"docs/([a-z-]+\.md)")
 TABLE_HEAD = "| code | what it means | what to do |\n|---|---|---|"
 OPENING = """\
 # Refusals
@@ -43,13 +41,13 @@ def meanings() -> dict[str, dict[str, str]]:
     return topics
 
 
-def written(advice: Mapping[str, str]) -> str:
-    """The page with this advice, by code. Raises ValueError where it names a section that the runbook lacks."""
+def written(advice: Mapping[str, str], manual: ModuleType) -> str:
+    """The page with this advice, by code. ``manual`` is the collection's module of that name."""
     blocks = [OPENING]
     for topic, codes in meanings().items():
         rows, sections = [], []
         for code, meaning in codes.items():
-            do = _marked(advice[code])
+            do = _marked(advice[code], manual)
             if "\n\n" in meaning:
                 sections.append(f"### `{code}`\n{meaning}\n**Do:** {do}")
             else:
@@ -58,23 +56,15 @@ def written(advice: Mapping[str, str]) -> str:
     return "\n\n".join(blocks) + "\n"
 
 
-def _marked(advice: str) -> str:
+def _marked(advice: str, manual: ModuleType) -> str:
     """Markdown of what is plain text on a terminal."""
-    text = OTHER_PAGE.sub(r"[\1](\1)", NAMES.sub(r"`\g<0>`", advice))
-    return IN_RUNBOOK.sub(lambda section: f"[{section[1]}](runbook.md#{anchor(section[1])})", text)
-
-
-def anchor(named: str) -> str:
-    """The anchor leads to the runbook's first heading that begins with the name. Raises ValueError if there is none."""
-    headings = re.findall(r"^#+ (.*)$", RUNBOOK.read_text(encoding="utf-8"), re.MULTILINE)
-    found = [heading for heading in headings if heading.startswith(named)]
-    if not found:
-        raise ValueError(f"The runbook has no section '{named}'.")
-    return re.sub(r"[^a-z0-9 -]", "", found[0].lower()).replace(" ", "-")
+    text = NAMES.sub(r"`\g<0>`", advice)
+    return str(manual.replace_pointers(text, lambda section: f"[{section.heading}]({section.page}#{section.anchor})"))
 
 
 if __name__ == "__main__":
     sys.path.insert(0, str(ROOT / "plugins"))
+    import module_utils.manual
     from module_utils.refusal import CODES
 
-    PAGE.write_text(written(CODES), encoding="utf-8")
+    PAGE.write_text(written(CODES, module_utils.manual), encoding="utf-8")

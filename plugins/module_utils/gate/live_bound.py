@@ -188,5 +188,5 @@ def require_above_issued(store: StoreReading, at_least: int) -> None:
     if not covers(new_bound, issued):
         found = f"{what_happened}, and its timestamps have reached {issued}."
         found += f" The task asks for a bound of only {at_least}."
-        do = "Check that the task names the right service. Then set at_least as in 'A safe number' in the runbook."
+        do = "Check that the task names the right service. Then set at_least as in 'A safe number' in the manual."
         raise Refusal("bound-contradicted", found, do)

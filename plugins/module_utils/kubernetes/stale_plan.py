@@ -16,7 +16,7 @@ from .replaced_file import find_key_write_time
 from .workload import Workload
 
 _WAIT_FOR_PODS_ADVICE = "Wait until all pods of the workload are ready, and start a new run."
-_OVERLAP_ADVICE = "If the logs show that two pods served at once, see 'Several elections' in the runbook."
+_OVERLAP_ADVICE = "If the logs show that two pods served at once, see 'Several elections' in the manual."
 
 
 def warn_if_pods_overlapped(workload: Workload) -> None:

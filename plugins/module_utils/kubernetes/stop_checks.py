@@ -22,8 +22,7 @@ _NEIGHBOUR_API_GROUPS = {
 }  # fmt: skip
 """The API groups, by resource, of the objects that may mount a workload's configuration or scale it."""
 _IMMUTABLE_ADVICE = (
-    "Deploy the workload with a mutable copy under another name: see 'An immutable configuration' in"
-    " docs/kubernetes.md."
+    "Deploy the workload with a mutable copy under another name: see 'An immutable configuration' in the manual."
 )
 
 

@@ -282,7 +282,7 @@ def require_held(node: LocalNode, marker: HoldMarker | None) -> HoldMarker:
                 f"{node.install.path} has been rewritten while the node was held: something restored the old file, and"
                 f" started the service (process {_list(look.pids)}).",
                 "Stop the node now, and pause whatever did that, usually configuration management. Then see 'Nodes stay"
-                " held' in the runbook.",
+                " held' in the manual.",
             )
     return hold.require_intact(node.install, marker)
 

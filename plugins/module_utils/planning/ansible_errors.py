@@ -55,7 +55,7 @@ _ADVICE_BY_LOGIN_ERROR = (
 
 _DEFAULT_UNREACHABLE_ADVICE = (
     "Fix the connection, and test it with ansible HOST -m ansible.builtin.ping. Only if the host is dead,"
-    " name it in timelock_confirmed_down: see 'A node is gone for good' in the runbook."
+    " name it in timelock_confirmed_down: see 'A node is gone for good' in the manual."
 )
 _DEFAULT_FAILURE_ADVICE = (
     "Fix that error, on the host or in the inventory. Leave the node in its group: it may be running."

@@ -26,7 +26,7 @@ from .nodes import TIMELOCK, Node
 from .service_plan import ServicePlan
 from .service_state import REPAIR_HANDOVER
 
-_SECTION = "'The store is a copy' in the runbook"
+_SECTION = "'The store is a copy' in the manual"
 
 _CODES_OF_A_COPY = {
     "timelock-behind-backup", "store-reactivated", "bound-ambiguous", "bound-below-record", "kvs-identity",

@@ -61,7 +61,8 @@ _FAILURES_BY_PATTERN = {
     r"not in the sudoers|not allowed to|may not run|afraid I can't do that|not permitted|not authorized|not enabled"
     r"|request rejected|access denied|\bsu: permission denied": BecomeFailure(
         "does not allow this login to run /bin/sh as that user",
-        "Allow that on the host, as docs/privileges.md shows for sudo, or correct ansible_user.",
+        "Allow that on the host, or correct ansible_user. For sudo, see 'On the nodes, and on Cassandra's hosts' in the"
+        " manual.",
     ),
     r"setuid|no new privileges": BecomeFailure(
         "cannot switch users", "Have the host's administrator repair it, or set another ansible_become_method."

@@ -38,6 +38,7 @@ from ...module_utils.run.journal_line import JournalLine
 from ..memory_files import append_json_line, open_memory_file, read_json_lines, read_whole_file
 from .command_line import find_invoked_playbook, format_command_hint
 from .exit_hook import register_exit_callback
+from .manual_paths import add_manual_paths
 from .run_reports import write_report_from_journal
 
 _UNFINISHED_HEADLINE = "The run ended before it was finished."
@@ -176,9 +177,12 @@ def _write_report_and_describe_result(folder: str, lines: list[JournalLine]) -> 
 
 
 def wrap_lines(lines: Iterable[str]) -> list[str]:
-    """Return the ``lines`` with the very long ones broken, if possible between sentences or SQL statements."""
+    """Return the ``lines`` as a screen shows them, with the paths of the manual's pages.
+
+    Very long ones are broken, if possible between sentences or SQL statements.
+    """
     wrapped: list[str] = []
-    for line in lines:
+    for line in map(add_manual_paths, lines):
         if len(line) <= _WIDEST_LINE or "ansible-playbook " in line:
             wrapped.append(line)
             continue

@@ -24,6 +24,7 @@ from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import JournaledServiceRun
 from ...module_utils.report.unchecked import UNPROVABLE
+from ..output.manual_paths import add_manual_paths
 from . import words
 from .charts import SERIES, charts, find_zero_step
 from .words import Reported
@@ -36,7 +37,11 @@ _TONES = {**dict.fromkeys(OUTCOMES, "good"), verdict.FAILED: "bad", "refused": "
 def page(report: dict) -> str:
     """Render the document ``report`` as HTML. All of the run's findings and inputs are escaped."""
     environment = Environment(
-        loader=FileSystemLoader(Path(__file__).parent), autoescape=True, undefined=StrictUndefined, trim_blocks=True
+        loader=FileSystemLoader(Path(__file__).parent),
+        autoescape=True,
+        undefined=StrictUndefined,
+        trim_blocks=True,
+        finalize=_add_paths_to_text,
     )
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
     environment.filters["outcome"] = describe_outcome
@@ -62,6 +67,11 @@ def page(report: dict) -> str:
         numbers=SERIES,
         unprovable=UNPROVABLE,
     )
+
+
+def _add_paths_to_text(value: object) -> object:
+    is_plain_text = isinstance(value, str) and not isinstance(value, Markup)
+    return add_manual_paths(str(value)) if is_plain_text else value
 
 
 def _took(taken: list, expected: dict | None) -> str | None:

@@ -164,7 +164,7 @@ def test_a_rollback_keeps_the_three_nodes_that_have_a_place_in_the_election(chan
 
 def test_the_runbook_keeps_an_added_node_that_the_rollback_has_left_held():
     simulation = after(MIGRATE, Event("add"), Command(REVERSE))
-    heading = re.search("To keep it instead, see '(.*?)' in the runbook", simulation.screen.text)[1]
+    heading = re.search("To keep it instead, see '(.*?)' in the manual", simulation.screen.text)[1]
     follow_to_the_end(simulation, lambda reader: reader.follow_runbook(heading))
     assert len(simulation.world.listed) == 4 and simulation.world.store != INVALIDATED
 

@@ -83,7 +83,7 @@ def saying(method: str, words: str, found: str, do: str, **more) -> Case:
     return Case(method, f'echo "{words}" >&2; exit 1', f'{found}: "{words}"', do, **{"has_password": False, **more})
 
 
-NOT_ALLOWED = ("does not allow this login to run /bin/sh as that user", "docs/privileges.md")
+NOT_ALLOWED = ("does not allow this login to run /bin/sh as that user", "For sudo, see 'On the nodes")
 WANTS_PASSWORD = ("requires a password", "--ask-become-pass")
 CASES = {
     **{f"{method}-ends": refusing(method, "exit 1") for method in METHODS},

@@ -214,7 +214,7 @@ class Reader:
     @understands(
         "It stays held", "Do not start it( yet)?(?= ?[.:]|$)", "do not start it", "Do not start it by hand: [^.]*",
         "Do not follow the steps in the held file: [^.]*", "The others' leader block has no free place for it",
-        r"To keep it instead, see '[^']*' in the runbook[^.]*", "[Ss]ee '[^']*' in the runbook",
+        r"To keep it instead, see '[^']*' in the manual[^.]*", "[Ss]ee '[^']*' in the manual",
         r"Leave the nodes with the namespace \w+ as they are: [^.]*", "A run has closed the store, so [^.]*",
         "Find what (restored its old file|changed its file)",
         "it still issues embedded timestamps from memory", r"th\w+ namespace (\w+ issues|may issue) old timestamps",
@@ -388,7 +388,7 @@ class Reader:
         self._type(f"{playbook.lower()}.yml")
 
     @understands(
-        r"for the steps, see '([^']*)' in the runbook", r"(?:To get the others back, )?\[(change the leader blocks)\]"
+        r"for the steps, see '([^']*)' in the manual", r"(?:To get the others back, )?\[(change the leader blocks)\]"
     )
     def _turn_to_runbook(self, heading):
         self.follow_runbook(heading.capitalize())

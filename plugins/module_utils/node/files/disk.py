@@ -78,7 +78,7 @@ def create(path: str) -> int:
 
 def fill(descriptor: int, data: bytes) -> None:
     while data:
-        data = data[os.write(descriptor, data):]
+        data = data[os.write(descriptor, data) :]
 
 
 _ACL = "system.posix_acl_access"

@@ -54,7 +54,7 @@ def _translate_path(path: str, here: list[Mount], there: list[Mount]) -> dict[st
 def _make_relative(folder: str, path: str) -> str | None:
     """Return ``path`` relative to ``folder``; empty if they are the same, and None if it lies elsewhere."""
     inside = folder.rstrip("/") + "/"
-    return path[len(inside):] if (path + "/").startswith(inside) else None
+    return path[len(inside) :] if (path + "/").startswith(inside) else None
 
 
 class ProcessFileView:

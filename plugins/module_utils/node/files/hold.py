@@ -26,7 +26,7 @@ AGAIN = "Nothing needs fixing on the node: type the printed command, which holds
 _RESTORE = "Restore the kept file from a backup, under the same name. Do not start the node by hand."
 GIVE_BACK = (
     "Pause whatever wrote the file, usually configuration management. Then copy the kept file over it, but do not"
-    " start the node: see 'Nodes stay held' in the runbook."
+    " start the node: see 'Nodes stay held' in the manual."
 )
 _KEYS = (
     "service", "epoch", "run_id", "since", "operator", "kept", "sha256", "hold_sha256", "mode", "uid", "gid", "seen",
@@ -54,7 +54,8 @@ def _by_hand(beside: Beside, playbook: str, kept: str) -> str:
 {_CHECKLIST}
 # Then run the command from its own held file on every held node. On this node it is:
 #   mv {shlex.quote(kept)} {shlex.quote(beside.path)} && rm {shlex.quote(beside.marker)}
-# Then undo a fence, if there is one (see 'A service has a fence' in the runbook), and start the nodes.
+# Then undo a fence, if there is one, and start the nodes.
+# For the fence, see 'A service has a fence' in the manual of the Ansible collection atlasdb.timelock.
 # Run atlasdb.timelock.abort as soon as you can."""
 
 

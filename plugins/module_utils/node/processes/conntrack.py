@@ -58,16 +58,16 @@ def _dump_conntrack_table() -> Iterator[dict[int, bytes]]:
                 length, kind = _MESSAGE_HEADER.unpack_from(data)[:2]
                 if kind in (_NLMSG_ERROR, _NLMSG_DONE):
                     return
-                yield _parse_attributes(data[_MESSAGE_HEADER.size + _FAMILY_BYTES:length])
-                data = data[_align_to_four(length):]
+                yield _parse_attributes(data[_MESSAGE_HEADER.size + _FAMILY_BYTES : length])
+                data = data[_align_to_four(length) :]
 
 
 def _parse_attributes(data: bytes) -> dict[int, bytes]:
     found = {}
     while data:
         length, kind = _ATTRIBUTE_HEADER.unpack_from(data)
-        found[kind & 0x3FFF] = data[_ATTRIBUTE_HEADER.size:length]  # the two highest bits are flags
-        data = data[_align_to_four(length):]
+        found[kind & 0x3FFF] = data[_ATTRIBUTE_HEADER.size : length]  # the two highest bits are flags
+        data = data[_align_to_four(length) :]
     return found
 
 

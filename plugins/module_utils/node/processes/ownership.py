@@ -166,11 +166,7 @@ class ServiceProcessClassifier:
                 None if self._has_cwd_above_config(pid) else "uses no port, connection or configuration of the service"
             )
         other = self._find_unrelated_descendant(pid, evident)
-        return (
-            None
-            if other is None
-            else f"has also started {self.describe_process(other)}, an unrelated program"
-        )
+        return None if other is None else f"has also started {self.describe_process(other)}, an unrelated program"
 
     def _find_unrelated_descendant(self, pid: int, evident: set[int]) -> int | None:
         """Return a descendant of ``pid`` that is no part of the service or of its wrapper script; else None.
@@ -246,4 +242,4 @@ class ServiceProcessClassifier:
     def _has_cwd_above_config(self, pid: int) -> bool:
         folder, path = self._processes.working_folder(pid), os.path.realpath(self._config_path)
         is_above = folder not in ("", "/") and path.startswith(folder + "/")
-        return is_above and path[len(folder):].count("/") <= _MAX_CONFIG_DEPTH
+        return is_above and path[len(folder) :].count("/") <= _MAX_CONFIG_DEPTH

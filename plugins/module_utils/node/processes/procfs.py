@@ -89,7 +89,7 @@ class Processes:
     def _fields(self, pid: int) -> list[str]:
         """The fields of /proc/PID/stat after the name, state first; empty if the process has ended."""
         text = self._text(f"{pid}/stat")
-        return text[text.rindex(")") + 2:].split() if text else []
+        return text[text.rindex(")") + 2 :].split() if text else []
 
     def _threads(self, pid: int) -> list[str]:
         try:

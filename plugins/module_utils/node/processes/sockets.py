@@ -145,7 +145,7 @@ def _address(text: str) -> tuple[str, int]:
 
 @functools.lru_cache(maxsize=4096)
 def _from_hex(address: str) -> str:
-    words = [int(address[at:at + 8], 16) for at in range(0, len(address), 8)]
+    words = [int(address[at : at + 8], 16) for at in range(0, len(address), 8)]
     packed = struct.pack(f"={len(words)}I", *words)
     family = socket.AF_INET if len(words) == 1 else socket.AF_INET6
     return socket.inet_ntop(family, packed)

@@ -23,7 +23,7 @@ _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
 _REMOVE_BACKUP_ADVICE = (
     "The store was restored without its handover record, or the service was rolled back by hand. It can keep running "
-    "embedded. To migrate it, first open the store: see 'Repair the bound by hand' in the runbook."
+    "embedded. To migrate it, first open the store: see 'Repair the bound by hand' in the manual."
 )
 
 

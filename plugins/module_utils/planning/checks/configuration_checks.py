@@ -151,7 +151,7 @@ _LISTS_OVERLAP_ADVICE = (
 )
 _NAME_LOST_SERVERS_ADVICE = (
     "Set timelock_server_urls to the node's servers for this run, even if there is a new TimeLock. The run must check "
-    "that they are lost. See 'TimeLock is lost' in the runbook."
+    "that they are lost. See 'TimeLock is lost' in the manual."
 )
 
 

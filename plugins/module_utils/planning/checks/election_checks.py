@@ -23,18 +23,18 @@ from ..timestamp_sources import find_sources_of_removed_nodes
 from .rejoining import SEE_LEADER_BLOCKS
 
 _ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
-_SEE_RUNBOOK = "see 'Several elections' in the runbook."
+_SEE_MANUAL = "see 'Several elections' in the manual."
 _STOP_ADVICE = (
     "Stop all nodes but one now, and keep them down and out of the service's group until the service is on TimeLock:"
-    f" {_SEE_RUNBOOK}"
+    f" {_SEE_MANUAL}"
 )
 _KEEP_ONE_ADVICE = (
     "Keep one node. Stop the others for good, take them out of the service's group, and name them in"
-    f" timelock_confirmed_down: {_SEE_RUNBOOK}"
+    f" timelock_confirmed_down: {_SEE_MANUAL}"
 )
 _REPLACED_POD_ADVICE = (
     "An old pod runs beside the pod that replaces it. Wait until the old pod has ended. While the service is embedded, "
-    f"delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage, {_SEE_RUNBOOK}"
+    f"delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage, {_SEE_MANUAL}"
 )
 _SHRINK_ADVICE = (
     "Bring the other nodes back, and put them into the service's group. If they are gone for good, give the rest an"
@@ -43,7 +43,7 @@ _SHRINK_ADVICE = (
 _DEPLOY_MISSING_ADVICE = "Deploy the missing replicas or workloads again, with the same leader block."
 _STAYS_HELD_ADVICE = (
     "Do not start a node that stays held, or release its hold. Stop it if it runs, take it out of the service's group,"
-    f" and name it in timelock_confirmed_down: {_SEE_RUNBOOK}"
+    f" and name it in timelock_confirmed_down: {_SEE_MANUAL}"
 )
 
 
@@ -69,7 +69,7 @@ def _advise_stop(nodes: Sequence[Node]) -> str:
         return _STOP_ADVICE
     return (
         f"Stop {', '.join(surplus)} now, and keep it down and out of the service's group until the service is on"
-        f" TimeLock: {_SEE_RUNBOOK}"
+        f" TimeLock: {_SEE_MANUAL}"
     )
 
 
@@ -206,7 +206,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
         return [Refusal(code, reason, scale or _advise_stop(nodes), ELECTION)]
     held = f" If the migration fails, {', '.join(left_out)} stays held." if left_out else ""
     return [
-        build_note(f"{reason}{held} The run goes on. Timestamps may have gone back already: {_SEE_RUNBOOK.rstrip('.')}")
+        build_note(f"{reason}{held} The run goes on. Timestamps may have gone back already: {_SEE_MANUAL.rstrip('.')}")
     ]
 
 
@@ -225,7 +225,7 @@ def advise_scaling(nodes: Sequence[Node]) -> str | None:
                 )
             return f"Scale {node.name} to {size}, also in its chart, and keep any autoscaler from raising that."
     if len(nodes) > 1 and all(node.workload for node in nodes):
-        return f"Remove all workloads but {nodes[0].name} from the cluster and the inventory: {_SEE_RUNBOOK}"
+        return f"Remove all workloads but {nodes[0].name} from the cluster and the inventory: {_SEE_MANUAL}"
     return None
 
 

@@ -17,7 +17,7 @@ from ...voters import LeaderBlock, is_loopback
 from ..facts import ServiceFacts
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 
-SEE_LEADER_BLOCKS = "see 'Change the leader blocks' in the runbook"
+SEE_LEADER_BLOCKS = "see 'Change the leader blocks' in the manual"
 
 _DISTRUST_HELD_FILE = "Do not follow the steps in the held file: the node's kept file may be outdated."
 _DELETE_MARKER = "Then delete the .timelock-held file beside its configuration."
@@ -30,7 +30,7 @@ _AWAIT_MODEL = (
 _WITHOUT_MODEL = (
     "Give the node the configuration files that the others have. If those are embedded, their leaders must list its"
     f" address, and only its own file may have that as localServer. {_DELETE_MARKER} See 'A node is gone for good' in"
-    " the runbook."
+    " the manual."
 )
 
 

@@ -50,7 +50,7 @@ def check_timestamp_table_state(service: ServiceFacts) -> Refusal | None:
 
 _MOVE_BACKUP_ADVICE = (
     "Start nothing. A repair cannot move the backup during a rollback or a rename. Move it by hand, as 'Repair the"
-    " bound by hand' in the runbook says."
+    " bound by hand' in the manual says."
 )
 
 
@@ -87,11 +87,11 @@ def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPla
 
 _MANUAL_ROLLBACK_NOTE = (
     "the service was migrated, and then rolled back by hand. Check that its bound was raised above every timestamp "
-    "that TimeLock issued: see 'Back to embedded timestamps' in the runbook"
+    "that TimeLock issued: see 'Back to embedded timestamps' in the manual"
 )
 _RAISE_BOUND_ADVICE = (
     "Stop every node now: they repeat timestamps that TimeLock has issued. Then raise the bound above TimeLock's: see "
-    "'Back to embedded timestamps' in the runbook."
+    "'Back to embedded timestamps' in the manual."
 )
 
 

@@ -76,7 +76,7 @@ _SELF_MIGRATION_NOTE = (
 )
 _STOP_OLD_NODE_ADVICE = (
     f"Stop it now, and check that its process is gone. Then {CONFIRM_ADVICE} See 'Nodes use both sources' in the "
-    "runbook."
+    "manual."
 )
 
 
@@ -248,7 +248,7 @@ _LOST_INVALIDATION_ADVICE = (
 )
 _STOP_UNTIL_INVALIDATED_ADVICE = (
     "Stop it now: it may still issue embedded timestamps. The store has become active again: follow 'Somebody restored "
-    "a backup' in the runbook. Start the node, with its current file, only after the store is invalidated again."
+    "a backup' in the manual. Start the node, with its current file, only after the store is invalidated again."
 )
 _RESTORE_CONFIG_ADVICE = (
     "Do not restart these nodes with this configuration: they would use TimeLock while the store is active. Give each "
@@ -258,20 +258,20 @@ _MIXED_CONFIGS_ADVICE = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store. The "
     "others can keep running. Read the service's log on these nodes. If none has served on TimeLock with this file, "
     "give each its own former file, and only then start it. Do not copy another node's file: both nodes could become "
-    "leader. Otherwise stop the service, and see 'Nodes use both sources' in the runbook."
+    "leader. Otherwise stop the service, and see 'Nodes use both sources' in the manual."
 )
 _CHECK_IF_SERVED_ADVICE = (
     "Check in the nodes' logs whether one has served on TimeLock with this file. If none has, and none runs, give each "
-    "its previous file, and start them. If one has, see 'Files for TimeLock, and an active store' in the runbook."
+    "its previous file, and start them. If one has, see 'Files for TimeLock, and an active store' in the manual."
 )
 _STOP_ALL_ADVICE = (
     "Stop every node now, and start none: TimeLock may repeat timestamps that embedded nodes have issued. See "
-    "'Timestamps went back' in the runbook."
+    "'Timestamps went back' in the manual."
 )
 _CHECK_FIRST_TIMESTAMPS_ADVICE = (
     "TimeLock is above the store's bound now, but may not have been when the first node started on it. Find each "
     "node's first timestamp in its log. If one was not above the bound, stop every node, and see 'Timestamps went "
-    "back' in the runbook. Otherwise see 'Files for TimeLock, and an active store' there."
+    "back' in the manual. Otherwise see 'Files for TimeLock, and an active store' in the manual."
 )
 
 
@@ -353,7 +353,7 @@ _REVERTED_ADVICE = (
 )
 _RESTORED_BACKUP_ADVICE = (
     "Stop it now if it runs, and do not start it: the store is an older copy, and its bound may be below TimeLock's "
-    "timestamps. See 'Somebody restored a backup' in the runbook."
+    "timestamps. See 'Somebody restored a backup' in the manual."
 )
 
 
@@ -377,6 +377,6 @@ def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool)
     if len(set(new.values())) > 1:
         found = ", ".join(f"{name} runs with the namespace {namespace}" for name, namespace in new.items())
         do = "Stop these nodes now: the two namespaces issue the same timestamps. Find what restored an old file."
-        do += " See 'Timestamps went back' in the runbook."
+        do += " See 'Timestamps went back' in the manual."
         refusals.append(Refusal("config-drifted", f"{found}.", do))
     return refusals

@@ -310,7 +310,7 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
     punches = sorted(snapshot["punches"], key=itemgetter("timestamp"))
     if snapshot["unread"] or len(punches) < 2:
         reason = snapshot["unread"] or "Clients have recorded too few timestamps in the table _punch."
-        reason += " If you suspect a fault, see 'Timestamps went back' in the runbook. Otherwise no action is needed"
+        reason += " If you suspect a fault, see 'Timestamps went back' in the manual. Otherwise no action is needed"
         return [build_unchecked_note(f"whether timestamps only rose in the last {snapshot['hours']} hours. {reason}")]
     first, last = punches[0], punches[-1]
     return [
@@ -354,7 +354,7 @@ def find_two_blocks_in_use(service: ServiceFacts) -> list[Refusal]:
     if not (first and last and last["at"] > max(first["at"] + lag, snapshot["now"] - lag)):
         return []
     found = f"Two timestamp services use the store. {_describe_timestamp_regression(first, last)}"
-    do = "Stop every node and every other client of the store now, and see 'Timestamps went back' in the runbook."
+    do = "Stop every node and every other client of the store now, and see 'Timestamps went back' in the manual."
     return [Refusal(SECOND_SERVICE_CODE, found, do)]
 
 

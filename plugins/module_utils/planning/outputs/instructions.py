@@ -153,7 +153,7 @@ def _describe_repair(command: PlaybookCommand, advice: NextCommandAdvice) -> str
     if named := command.get_names(CONFIRMED_DOWN_OPTION):
         first.append(f"make sure that {','.join(named)} is stopped")
     if command.get_value(HIGHEST_ISSUED_OPTION):
-        first.append(f"find a {NUMBER_PLACEHOLDER} above every timestamp (see 'A safe number' in the runbook)")
+        first.append(f"find a {NUMBER_PLACEHOLDER} above every timestamp (see 'A safe number' in the manual)")
 
     goal = REPAIRS[action]
     if action == RAISE:
@@ -172,7 +172,7 @@ def _describe_alternative(command: PlaybookCommand, service: ServicePlan) -> str
     if command.get_value(HIGHEST_ISSUED_OPTION) == NUMBER_PLACEHOLDER:
         return (
             f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"
-            " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data."
+            " 'TimeLock is lost' in the manual). Nothing can check it, and one that is too low corrupts the data."
             f" Then, to {effect}"
         )
     named = command.get_names(CONFIRMED_DOWN_OPTION)

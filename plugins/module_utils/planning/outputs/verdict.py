@@ -457,7 +457,7 @@ def _describe_closed(end: dict, now: ServicePlan | None) -> list[str]:
     return [*lines, _NOT_OPENED] if lines and end["already"] else lines
 
 
-_NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A closed store' in the runbook."
+_NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A closed store' in the manual."
 
 
 def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:

@@ -115,7 +115,7 @@ def _way_on(service: ServiceFacts) -> str | None:
 
 _INVALIDATE_IT_AGAIN = (
     "Check that no node has an old configuration. Then raise the store's bound, and invalidate the store again: see "
-    "'Somebody restored a backup' in the runbook."
+    "'Somebody restored a backup' in the manual."
 )
 
 

@@ -40,7 +40,7 @@ from ..sessions.visibility import check_sessions_visible, list_nodes_seen_with_s
 from ..store_snapshot import is_locked_out
 
 UNSUITABLE = "repair-unsuitable"
-_NAME_NUMBER = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'A safe number' in the runbook."
+_NAME_NUMBER = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'A safe number' in the manual."
 
 
 def _get_named_number(service: ServiceFacts) -> int:
@@ -139,7 +139,7 @@ def _check_running_nodes(service: ServiceFacts) -> Findings:
     if stale := ", ".join(node.name for node in service.nodes if node.timelock_use.may_use_former_file):
         return [Refusal("node-on-old-service", f"{stale} started before its file for TimeLock.", RESTART_ADVICE)]
     if running and (backup.is_timelock_behind(service, _get_named_number(service)) or needs_number(service)):
-        do = "Stop every node now. If one has served since, see 'Timestamps went back' in the runbook before a repair."
+        do = "Stop every node now. If one has served since, see 'Timestamps went back' in the manual before a repair."
         return [Refusal("timelock-behind-backup", f"{running} runs, and TimeLock may repeat timestamps.", do)]
     if not service.store_reading.is_closed:
         return []

@@ -311,14 +311,14 @@ def _number(service: ServiceFacts) -> list:
     return [build_accepted_risk_note("timelock_lost", f"TimeLock never issued a timestamp above {number}")]
 
 
-_NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the runbook."
+_NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the manual."
 _NO_CLIENT_LEFT = "no forgotten client waits for TimeLock. It would get old timestamps once a new TimeLock answers."
 _ASK_IT = (
     "Leave out timelock_lost. If TimeLock has lost data, fast-forward it above timelock_highest_issued first: see "
-    "'TimeLock is lost' in the runbook."
+    "'TimeLock is lost' in the manual."
 )
 _BRING_IT_ABOVE = (
-    "TimeLock may have lost data. Fast-forward it above that number: see 'TimeLock is lost' in the runbook."
+    "TimeLock may have lost data. Fast-forward it above that number: see 'TimeLock is lost' in the manual."
 )
 _AS_STATUS_SAYS = "Do not roll back yet: the store may be outdated. First fix what the status reports."
 _GIVE_UP = "The service's migration is unfinished. Finish that first, or abort it."
@@ -329,7 +329,7 @@ _BRING_BACK_OR_DESTROY = (
 )
 _NO_FORMER = (
     "Without that copy, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the "
-    "others afterwards: for the steps, see 'Roll back one node first' in the runbook."
+    "others afterwards: for the steps, see 'Roll back one node first' in the manual."
 )
 
 CHECKS = (

@@ -56,7 +56,7 @@ def rows(connection: CassandraConnection, keyspace: str, times: list[int], count
     every = sorted(_rows(connection, keyspace, "", quorum=True))
     if time.monotonic() - began > SCAN_SECONDS:
         found = f"Cassandra answers, but the clients' log of timestamps, {keyspace}.{TABLE}, is too large to be read"
-        do = "That limit is fixed. The run skips the log if you stop all clients: see 'A closed store' in the runbook."
+        do = "That limit is fixed. The run skips the log if you stop all clients: see 'A closed store' in the manual."
         raise Refusal("kvs-unreachable", f"{found} in {SCAN_SECONDS} s.", do)
     keys = [key for key, _timestamp in every]
     firsts = [bisect_left(keys, encode_time_as_punch_key(millis)) for millis in times]

@@ -21,7 +21,7 @@ _EXPLANATION = (
     f"{CLOSED_COMMENT} While this table has both {LIVE} and {LEGACY}, AtlasDB's own migration to TimeLock refuses it,"
     f" on purpose. {LIVE} is the live timestamp bound: do not drop it. To migrate, run the playbook"
     " atlasdb.timelock.migrate. Without that, stop every node, also one that is up and does not serve, and then drop"
-    f" {LEGACY}. See 'A closed store' in the runbook of the Ansible collection atlasdb.timelock."
+    f" {LEGACY}. See 'A closed store' in the manual of the Ansible collection atlasdb.timelock."
 )
 
 

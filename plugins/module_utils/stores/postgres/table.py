@@ -27,7 +27,7 @@ LEGACY = "legacy_last_allocated"
 MIRROR_KEY = "closed_by_a_rollback_drop_no_column_read_its_comment"
 CLOSED_COMMENT = "atlasdb.timelock: a rollback has closed this store."
 """The foreign key of a closed table, and how the comment on its second column begins: see mirror.py. Since 1.0.0."""
-REPLACED_ADVICE = "Start no node. Find out who changed the table, and see 'The store was replaced' in the runbook."
+REPLACED_ADVICE = "Start no node. Find out who changed the table, and see 'The store was replaced' in the manual."
 _PREFIX = re.compile(r"^([A-Za-z_][A-Za-z0-9_$]*)?\Z")
 
 

@@ -29,7 +29,7 @@ _WITHHELD_SQLSTATES = ("42501", "42883", "42P01", "0A000", _WRONG_STATE_SQLSTATE
 
 _START_TIME_FALLBACK = "The run identifies the server by its start time instead, so do not restart it during the run"
 _STANDBY_FALLBACK = "The run still waits for synchronous standbys, but not for asynchronous ones: promote none of those"
-_SUBSCRIBER_FALLBACK = "If the database has a logical subscriber, prepare it first: see docs/replication.md"
+_SUBSCRIBER_FALLBACK = "If the database has a logical subscriber, prepare it first: see 'Subscribers' in the manual"
 _SEARCH_PATH_FALLBACK = "No action is needed: the run refuses if it cannot identify the timestamp table"
 
 _OPTIONAL_CHECKS = {

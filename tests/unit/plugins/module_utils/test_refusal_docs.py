@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-import ast
 import re
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils import manual
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES
 from ansible_collections.atlasdb.timelock.tests.tools import refusals_page
-from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, find_texts, parse_nodes
+from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, find_texts
 
 TABLE = ROOT / "plugins/module_utils/refusal.py"
 
@@ -23,17 +23,5 @@ def test_every_code_that_a_plugin_names_is_explained_once_and_no_other():
 
 
 def test_the_page_is_what_its_sources_give():
-    written = refusals_page.written(CODES)
+    written = refusals_page.written(CODES, manual)
     assert written == refusals_page.PAGE.read_text(encoding="utf-8"), "python tests/tools/refusals_page.py writes it"
-
-
-def test_every_section_that_a_message_names_is_in_the_runbook():
-    texts = [
-        node.value
-        for path in PLUGINS
-        for node in parse_nodes(path)
-        if isinstance(node, ast.Constant) and isinstance(node.value, str)
-    ]
-    named = {section for text in texts for section in refusals_page.IN_RUNBOOK.findall(text)}
-    assert "Nodes stay held" in named
-    assert all(map(refusals_page.anchor, named))

@@ -40,7 +40,7 @@ def test_another_run_is_told_who_works_on_the_cluster_since_when_and_how_to_go_o
     assert asked(tmp_path, "taken", "first", holder=ALICE) == {"changed": False}
     refused = asked(tmp_path, "taken", "second")
     assert all(str(value) in refused["found"] for value in ("first", *ALICE.values()))
-    assert "'A dead run left its lock' in the runbook" in refused["do"] and refused["holder"]["run_id"] == "first"
+    assert "'A dead run left its lock' in the manual" in refused["do"] and refused["holder"]["run_id"] == "first"
 
 
 def test_a_run_that_lost_the_cluster_to_another_stops_nobody_and_releases_nothing(tmp_path):

@@ -1,0 +1,69 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The sections of the manual that messages point to, and the page of each.
+
+A message names only the section: ``see 'Nodes stay held' in the manual``. It may be made on a node, or be stored in a
+database, where a path of the controller means nothing. A screen or a report adds the path when it shows the message.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Callable, NamedTuple
+
+PAGES = {
+    "A closed store": "runbook.md",
+    "A dead run left its lock": "runbook.md",
+    "A node is gone for good": "runbook.md",
+    "A safe number": "runbook.md",
+    "A service has a fence": "runbook.md",
+    "A service takes its timestamps from another one": "runbook.md",
+    "An immutable configuration": "kubernetes.md",
+    "Back to embedded timestamps": "runbook.md",
+    "Change the leader blocks": "runbook.md",
+    "Files for TimeLock, and an active store": "runbook.md",
+    "Kubernetes": "privileges.md",
+    "Limits": "kubernetes.md",
+    "Nodes stay held": "runbook.md",
+    "Nodes use both sources": "runbook.md",
+    "On the nodes, and on Cassandra's hosts": "privileges.md",
+    "Repair the bound by hand": "runbook.md",
+    "Roll back one node first": "runbook.md",
+    "Several elections": "runbook.md",
+    "Somebody restored a backup": "runbook.md",
+    "Status says wrong": "runbook.md",
+    "Subscribers": "replication.md",
+    "The store is a copy": "runbook.md",
+    "The store was invalidated after a rollback": "runbook.md",
+    "The store was replaced": "runbook.md",
+    "TimeLock is lost": "runbook.md",
+    "Timestamps went back": "runbook.md",
+}
+"""The page in ``docs/`` of each section, by its heading."""
+
+# Journals and records of releases up to 1.1.0 say "runbook".
+_POINTER = re.compile(f"'({'|'.join(map(re.escape, PAGES))})' in the (?:manual|runbook)(?! of )")
+
+
+class Section(NamedTuple):
+    """A section of the manual: its ``heading``, and its ``page`` below ``docs/``."""
+
+    heading: str
+    page: str
+
+    @property
+    def anchor(self) -> str:
+        """The fragment that leads to the heading in the rendered page."""
+        return re.sub(r"[^a-z0-9 -]", "", self.heading.lower()).replace(" ", "-")
+
+
+def find_section(heading: str) -> Section:
+    """Return the section with this ``heading``, which must be a key of PAGES."""
+    return Section(heading, PAGES[heading])
+
+
+def replace_pointers(text: str, format_pointer: Callable[[Section], str]) -> str:
+    """Return ``text`` with each pointer to a section of the manual as ``format_pointer`` writes it."""
+    return _POINTER.sub(lambda pointer: format_pointer(find_section(pointer[1])), text)
