@@ -170,6 +170,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         store=store.get("state"),
         bound=store.get("bound"),
         backup=store.get("backup"),
+        is_store_closed=bool(store.get("guarded")),
         embedded=service.embedded_node_names,
         live=service.is_bound_live,
         corroboration=store.get("corroboration") or [],

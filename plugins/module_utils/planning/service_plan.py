@@ -128,6 +128,8 @@ class ServicePlan(NamedTuple):
     """0.1.0: The live bound."""
     backup: int | None = None
     """0.1.0: The copy of the bound that was saved when the bound was invalidated."""
+    is_store_closed: bool = False
+    """1.2.0: Whether the bound is live, and the store is closed to AtlasDB's own migration."""
     live: bool = False
     """0.1.0: Whether embedded nodes can use the bound."""
     identity: Identity = EMPTY_DICT

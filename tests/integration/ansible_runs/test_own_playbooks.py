@@ -170,7 +170,7 @@ def test_a_job_in_another_workspace_follows_the_status_whatever_the_killed_run_i
 
         status = services.play("status.yml").below_recap
         assert f"not on this controller: timelock_cleanup_tasks ({first}/clean_up.yml)" in status, status
-        printed = re.search("and hook-missing is fixed, type: (.*)", status)[1]
+        printed = re.search("and hook-missing is fixed, type:\n +(.*)", status)[1]
         assert str(first) not in printed
 
         # Typed too early, the command is refused, and its run prints the lock's name once more.

@@ -76,7 +76,8 @@ def follow_to_the_end(simulation, begin, comes_back=True, takes_other_way=False)
     story = "\n".join([*simulation.story, simulation.screen.text])
     count = len(world.listed)
     # To an embedded service, the status always suggests its migration.
-    row = rf"orders +(migrated .* {count}/{count} +free .* nothing|embedded .* {count}/{count} +free .* migrate.yml)"
+    row = rf"orders +(migrated .* {count}/{count} .* nothing|embedded .* {count}/{count} .* migrate)"
+    assert "locked by" not in simulation.screen.text, story
     assert re.fullmatch(row, simulation.screen.text.splitlines()[1]), story
     assert all(map(world.serves, world.listed)), story
     return reader

@@ -101,6 +101,8 @@ def printed(run: Run, way_out: str = "resume") -> list[str]:
 
     No drawn TimeLock is lost for good.
     """
+    if re.search(r"(?m)^To (migrate|continue with) \S+, type:$", run.below_recap):
+        return []  # The status of a service that is in no trouble shows only its next step.
     commands = run.commands or re.findall(r"(?m)^\S+: .*, type: (.*)$", run.output)
     commands = [one for one in commands if f"/{way_out}.yml " in one and "timelock_lost" not in one] or commands
     return commands[:1] if commands and "ansible-playbook " in commands[0] else commands

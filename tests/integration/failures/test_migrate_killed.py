@@ -143,7 +143,8 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
                 reasons = services.refused(asked=(service.name,)).reasons
                 assert any(": reverse-unfinished: " in reason for reason in reasons), reasons
                 rows = services.play("status.yml").said("Show the state of every service")
-                assert re.search(rf" rolling back\b.*/resume.yml --limit {service.name}$", rows[1]), rows
+                assert re.search(r" rolling back\b.* resume$", rows[1]), rows
+                assert any(row.endswith(f"/resume.yml --limit {service.name}") for row in rows[2:]), rows
         run = services.play("reverse.yml")
         assert run.ok, run.tail
         services.assert_as_before()

@@ -37,10 +37,11 @@ def _empty_punch_table(services: Fleet, service: Service) -> None:
 
 
 def _says(services: Fleet, service: Service, *words: str) -> bool:
-    """Whether status.yml ends well, having said of the service all of `words` in its row."""
+    """Whether status.yml ends well, having said of the service all of `words` in its row or its command."""
     run = services.play("status.yml", *FRESH)
     (row,) = [line for line in run.said("Show the state of every service") if line.startswith(f"{service.name} ")]
-    assert all(f" {word}" in row for word in words), run.tail
+    said = " ".join([row, *run.commands])
+    assert all(f" {word}" in said for word in words), run.tail
     return run.ok
 
 
@@ -99,7 +100,7 @@ def test_the_store_of_an_embedded_service_is_brought_above_all_that_is_on_record
         assert (raised["changed"], raised["bound"]) == (True, number + 10_000_000), raised
         service.start()
         service.wait_healthy()
-        assert _says(services, service, "embedded", "playbooks/migrate.yml")
+        assert _says(services, service, "embedded", "migrate")
         services.migrate()
         services.assert_migrated()
 
@@ -123,7 +124,7 @@ def test_a_service_that_was_taken_back_by_hand_beside_its_backup_is_opened_and_g
         assert status.ok and any("was rolled back by hand" in line for line in status.said()), status.tail
         opened = call(timestamp_restore, kvs=_kvs(service), at_least=str(number), accept_unproven="taken back by hand")
         assert (opened["changed"], opened["state"]) == (True, "active") and opened["bound"] >= number, opened
-        assert _says(services, service, "embedded", "playbooks/migrate.yml")
+        assert _says(services, service, "embedded", "migrate")
         services.migrate()
         services.assert_migrated()
 

@@ -15,6 +15,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions
 from .world import CLOSED, INVALIDATED, SERVICE, Violation, parse
 
 _COMMAND = re.compile(r"^(?:orders: |  )?(.*), type:\s+(.*)$", re.MULTILINE)
+_NEXT_STEP = re.compile(f"To (migrate|continue with) {SERVICE}")
+"""The purpose with which the status shows the next command of a service that is in no trouble. It is no advice."""
 
 _OF_A_PLAN = {"at_once": 1, "widest": 0, "forks": 5, "validate_certs": True, "is_applied": False, "with_diff": False}
 
@@ -69,7 +71,7 @@ class Screen(NamedTuple):
 
     @property
     def offers(self):
-        offers = [Offer(*found) for found in _COMMAND.findall(self.text)]
+        offers = [Offer(*found) for found in _COMMAND.findall(self.text) if not _NEXT_STEP.fullmatch(found[0])]
         return [offer._replace(command=self._complete(offer.command)) if offer.is_a_run else offer for offer in offers]
 
     def _complete(self, command):

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import re
 import time
@@ -29,6 +30,10 @@ SHARED = Shape(replicas=1, worker=DEPLOYMENT, job=SUSPENDED)
 
 def _has_crashed(pod) -> bool:
     return any(container["restartCount"] for container in pod["status"].get("containerStatuses", []))
+
+
+def _find_commands_that_stop_no_pod(said: list[str]) -> set[str]:
+    return {line.strip() for purpose, line in itertools.pairwise(said) if ": Stop no pod." in purpose}
 
 
 def _deploy(workload, data: dict[str, str]) -> str:
@@ -71,7 +76,7 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
             lines = " ".join(line for line in said if line.startswith(f"{workload.name}: config-drifted: "))
             assert "embedded file again" in lines and f"get no timestamps: pod/{pod}." in lines, status.tail
             assert all(f"TimeLock (started before the file changed): pod/{one}." in lines for one in serving[workload])
-        commands = {line.partition(", type: ")[2] for line in said if ": Stop no pod." in line}
+        commands = _find_commands_that_stop_no_pod(said)
 
         typed = [services.type(command) for command in commands]
 
@@ -140,7 +145,7 @@ def test_an_unread_secret_is_named_and_a_pod_of_an_undone_deployment_is_not_misj
         (listed,) = {one for line in status.said() for one in line.split(". ") if f"pod/{pod}" in one}
         has_served = any(one and one.origin.node == pod for one in workload.requests().values())
         assert not has_served or "no timestamps" not in listed, status.tail
-        (command,) = {line.partition(", type: ")[2] for line in status.said() if ": Stop no pod." in line}
+        (command,) = _find_commands_that_stop_no_pod(status.said())
         until(lambda: not has_served or workload.pod_names() == [pod], workload.described)
 
         typed = services.type(command)

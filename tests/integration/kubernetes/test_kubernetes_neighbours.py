@@ -111,7 +111,7 @@ def test_a_pause_keeps_no_deployment_down_and_a_hold_without_a_run_is_released(c
         said = " ".join(services.play("status.yml").said())
 
         assert re.search(rf"{workload.name} is still held from run \d\S+, which has ended without", said), said
-        typed = services.type(re.search(r"To continue, type: (.*?ansible-playbook .*? --limit \S+)", said)[1])
+        typed = services.type(re.search(r"To continue, type: +(.*?ansible-playbook .*? --limit \S+)", said)[1])
 
         assert typed.ok and "Reloader has paused" in typed.output, typed.tail
         services.assert_as_before()

@@ -99,7 +99,7 @@ def test_no_service_is_begun_by_way_of_another_machine_and_status_can_look_from_
     status = one.play("status.yml")
     assert status.ok, status.tail
     (row,) = [line for line in status.said() if line.startswith(f"{one.services[0].name} ")]
-    assert " embedded " in row and row.endswith(" playbooks/migrate.yml")
+    assert " embedded " in row and row.endswith(" migrate") and status.commands[-1].endswith(" playbooks/migrate.yml")
 
 
 def _delegate_to_another_machine(services: Fleet, folder: Path) -> None:

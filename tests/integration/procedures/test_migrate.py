@@ -445,7 +445,7 @@ def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock
         for service, note in ((documented, "a migration by hand"), (invalidated, "the store was invalidated at")):
             row, *others = [line for line in status.said() if line.startswith(service.name)]
             assert " by hand, down " in row and row.endswith("see proof-missing")
-            assert any("When that is fixed, type: " in line and line.endswith("repair.yml") for line in others), others
+            assert re.search(rf"(?m)^{service.name}: When that is fixed, type:\n.*repair.yml$", status.output), others
             assert any(f"note: {note}" in line for line in others), others
         assert any(f"{begun.name}: note: an abandoned migration by hand" in line for line in status.said())
 

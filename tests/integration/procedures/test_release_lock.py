@@ -50,4 +50,5 @@ def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_s
         status = services.play("status.yml")
         assert any(": down since 20" in line for line in status.said()), status.tail
         row = status.said("Show the state of every service")[1]
-        assert all(words in row for words in (" unfinished", " held ", " free ", "(died, lock released)")), row
+        assert all(words in row for words in (" unfinished", " held ", " died, lock released ")), row
+        assert "locked by" not in status.output, status.tail

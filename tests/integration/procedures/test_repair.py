@@ -112,7 +112,7 @@ def test_the_status_fails_for_an_embedded_service_with_an_emptied_table_until_it
         table.empty()
         status = services.play("status.yml", *FRESH)
         assert not status.ok, status.tail
-        (command,) = re.findall(r"type: (.*timelock_repair_action=raise.*)", "\n".join(status.said()))
+        (command,) = re.findall(r"type:\s+(.*timelock_repair_action=raise.*)", "\n".join(status.said()))
         checked = services.type(f"{command} --check")
         assert "would be repaired" in checked.output and not services.play("status.yml").ok, checked.tail
         for run in (services.type(command), services.play("status.yml", *FRESH)):

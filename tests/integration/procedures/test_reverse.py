@@ -261,4 +261,5 @@ def test_the_advice_of_a_rollback_leads_out_for_a_node_that_was_rebuilt_and_one_
         services.assert_as_before()
         status = services.play("status.yml")
         assert status.ok, status.tail
-        assert re.search(r"embedded .* 3/3 .*free .*\(rolled back\) .*migrate", status.output), status.tail
+        assert re.search(r"embedded .* closed \d+ .* 3/3 .* rolled back +migrate", status.output), status.tail
+        assert "locked by" not in status.output, status.tail

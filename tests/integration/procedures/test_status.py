@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import re
 
@@ -36,12 +37,13 @@ def _invalidate(services: Fleet, service: Service) -> None:
 
 def _rows(run) -> dict[str, dict[str, str]]:
     """The table: for each service its cells, by their heads."""
-    heads, *lines = run.said("Show the state of every service")
+    heads, *below = run.said("Show the state of every service")
+    lines = list(itertools.takewhile(lambda line: re.match(r"[^\s:]+  ", line), below))
     starts = [found.start() for found in re.finditer(r"(?<!\S)\S+( \S+)*", heads)]
     ends = [*starts[1:], None]
     names = [heads[start:end].strip() for start, end in zip(starts, ends, strict=True)]
     cells = [[line[start:end].strip() for start, end in zip(starts, ends, strict=True)] for line in lines]
-    return {row[0]: dict(zip(names, row, strict=True)) for row in cells if ":" not in row[0]}
+    return {row[0]: dict(zip(names, row, strict=True)) for row in cells}
 
 
 def _ours(look: dict) -> list[str]:
@@ -71,8 +73,8 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
             row = _rows(check)[service.name]
             assert row["STATE"] == "migrated" and row["CONFIGURATION"] == "1 timelock" and row["DO"] == "nothing"
             assert row["STORE"] == f"invalidated {services.store(service)[1]}"
-            assert row["LAST RUN"] == "none: its own migration, or by hand"
-            assert (row["TIMELOCK"], row["CONSISTENT"]) == ("not checked", "yes, TimeLock not checked")
+            assert row["LAST RUN"] == "none"
+            assert (row["TIMELOCK"], row["CONSISTENT"]) == ("not checked", "yes")
 
         fresh = services.play("status.yml", *settings)
         assert fresh.ok and fresh.changed == {}, fresh.tail

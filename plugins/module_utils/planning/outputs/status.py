@@ -7,16 +7,17 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping, Sequence
+from typing import Any, Mapping, NamedTuple, Sequence
 
 from ...bound import ABSENT, ACTIVE, INVALIDATED
 from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, format_command
 from ...printable import printable
+from ...sources import EMBEDDED
 from ...stores.record import FlatHandoverRecord
 from ..action_plan import NEW, describe_outcome
 from ..checks.node_checks import UNHEALTHY_CODE
-from ..grouping import abbreviate_names
+from ..grouping import abbreviate_names, group_by_key
 from ..internal_errors import INTERNAL_ERROR
 from ..next_advice import STATUS_COMMAND
 from ..node_state import (
@@ -28,6 +29,7 @@ from ..node_state import (
     get_node_states,
 )
 from ..nodes import EMBEDDED_MODES
+from ..procedure import MIGRATION
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
 from ..service_state import ServiceState
 from .conditions import (
@@ -40,7 +42,8 @@ from .conditions import (
     format_log_causes,
 )
 from .instructions import CommandFor, Instruction, WayOut, add_take_over, format_to_type, list_instructions, no_command
-from .table import align_columns, count_modes, format_note_lines
+from .status_table import StatusRow, format_status_table
+from .table import count_modes, format_note_lines
 
 MUST_NOT_BE = (
     "timestamps-went-back", "second-timestamp-service", "store-copied",
@@ -73,12 +76,6 @@ NOT_CHECKED = "not checked"
 WAIT, SEE_THE_LOG = "wait", "see the log"
 BY_OTHERS = "none: its own migration, or by hand"
 
-_COLUMNS = {
-    "STATE": "state", "CONFIGURATION": "configuration", "STORE": "store", "TIMELOCK": "timelock",
-    "CONSISTENT": "agree", "UP": "up", "LOCK": "lock", "LAST RUN": "last_run", "DO": "do",
-}  # fmt: skip
-
-
 STATUS = STATUS_COMMAND.playbook
 
 _Findings = Sequence[Mapping[str, Any]]
@@ -105,7 +102,8 @@ class ShownCommands:
 def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_options: str = "") -> dict:
     """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes).
 
-    The lines show the ``command`` to type, if ``command_for`` gives one, and the ``lacking_options`` to add to it.
+    Below the table, the lines show the ``command`` to type, whole if ``command_for`` gives it, and the
+    ``lacking_options`` to add to it.
 
     Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
     its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``, and the
@@ -114,17 +112,23 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
     """
     plans, commands = parse_service_plans(plan["services"]), ShownCommands(command_for, lacking_options)
     services = {name: status_of(service) for name, service in plans.items()}
-    for name, now in services.items():
-        due = _find_due_command(plans[name], find_way_out(plans[name]))
-        now["command"] = commands.command_for(due) if due else None
-    rows = [("SERVICE", *_COLUMNS)]
-    shown = {name: _shown(plans[name], now) for name, now in services.items()}
-    rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
-    lines = align_columns(rows) + [refusal["msg"] for refusal in plan["refusals"]]
+    due = {name: _find_due_command(service, find_way_out(service)) for name, service in plans.items()}
+    for name, command in due.items():
+        services[name]["command"] = commands.command_for(command) if command else None
+
+    lines = format_status_table([_build_row(plans[name], now, due[name]) for name, now in services.items()])
+    lines += [refusal["msg"] for refusal in plan["refusals"]]
+    not_shown = {}
     for name, service in plans.items():
-        lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
-        lines += [f"{name}: {line}" for line in trouble(service, services[name], commands.command_for)]
-    lines += describe_unverified(services) + format_note_lines(plans) + commands.remind_of_options()
+        now = services[name]
+        troubles = find_trouble(service, now)
+        lines += [f"{name}: {line}" for line in _describe_service(service, now, troubles)]
+        for purpose, do in troubles.instructions:
+            lines += _format_command(f"{name}: {purpose}", format_to_type(do, commands.command_for))
+        if (command := due[name]) and not troubles.instructions:
+            not_shown[name] = command
+    lines += describe_unverified(services) + format_note_lines(plans)
+    lines += _format_due_commands(not_shown, commands.command_for) + commands.remind_of_options()
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
     alarming += [INTERNAL_ERROR] if any(INTERNAL_ERROR in now["codes"] for now in services.values()) else []
@@ -144,16 +148,70 @@ def describe_state(status: Mapping[str, Any]) -> str:
     return "rolling back" if status["state"] == _ROLLING_BACK else str(status["state"])
 
 
-def _shown(service: ServicePlan, now: dict) -> dict:
-    """A service's row. The JSON keeps the value that scripts know."""
-    state, nodes, conditions = describe_state(now), get_node_states(service), now["conditions"].values()
-    state += f", {IS_DOWN}" if service.down and describe_availability(nodes) == IS_DOWN else ""
-    state += "".join(f", {one}" for one in (STARTING, RESTARTING) if one in conditions)
+def _describe_service(service: ServicePlan, now: dict, troubles: Trouble) -> list[str]:
+    """Return the sentences on a service that stand below the table."""
+    findings = [refusal["msg"] for refusal in _findings(service, now["do"] == WAIT)]
+    is_locked = (service.record or {}).get("holder")
+    return [*findings, *troubles.lines, *([f"locked by {now['lock']}."] if is_locked else [])]
+
+
+def _format_command(purpose: str, command: str) -> list[str]:
+    """A command has a line of its own, so that it can be copied whole."""
+    return [f"{purpose}, type:", f"  {command}"]
+
+
+def _format_due_commands(due: Mapping[str, PlaybookCommand], command_for: CommandFor) -> list[str]:
+    """Return the lines for the next commands of services without trouble. A command that several share comes once."""
+    lines = []
+    for command, names in group_by_key((command, name) for name, command in due.items()).items():
+        verb = "migrate" if command.playbook == MIGRATION.playbook else "continue with"
+        lines += _format_command(f"To {verb} {abbreviate_names(names)}", format_to_type(command, command_for))
+    return lines
+
+
+def _build_row(service: ServicePlan, now: dict, due: PlaybookCommand | None) -> StatusRow:
+    """A service's row, in short words. The JSON keeps the values that scripts know."""
+    nodes = get_node_states(service)
+    state = [describe_state(now)]
+    if service.down and describe_availability(nodes) == IS_DOWN:
+        state.append(IS_DOWN)
+    state += [one for one in (STARTING, RESTARTING) if one in now["conditions"].values()]
+
     pods = ["{}/{} pods".format(*one.pods) for one in nodes.values() if one.pods and one.state == PARTLY_SERVING]
-    up = (", ".join(pods) or now["up"]) + (f" {UNVERIFIED}" if now["unverified"] else "")
-    last_run = re.sub(r"(?<= \().*", lambda outcome: describe_outcome(outcome[0]), now["last_run"], count=1)
-    shown = {"state": state, "configuration": count_modes(service.modes), "up": up, "last_run": last_run}
-    return {**now, **shown, "do": now["command"] or now["do"]}
+    # Whether an embedded node has a leader block does not matter for where its timestamps come from.
+    modes = {node: EMBEDDED if mode in EMBEDDED_MODES else mode for node, mode in service.modes.items()}
+    return StatusRow(
+        service=service.service,
+        state=", ".join(state),
+        configuration=count_modes(modes),
+        store=f"closed {service.bound}" if service.is_store_closed else now["store"],
+        timelock=now["timelock"],
+        consistent=now["agree"].partition(",")[0],
+        up=(", ".join(pods) or now["up"]) + (f" {UNVERIFIED}" if now["unverified"] else ""),
+        last_run=_describe_last_run(service, now),
+        do=_shorten_do(service, now, due),
+    )
+
+
+def _describe_last_run(service: ServicePlan, now: dict) -> str:
+    """Return the first words of how the last run has ended."""
+    record: FlatHandoverRecord = service.record or {}
+    if now["last_run"] == UNKNOWN:
+        return UNKNOWN
+    if record.get("holder"):
+        return "not ended"
+    if not record.get("released"):
+        return "none"
+    if record.get("freed") == record["released"]:
+        return "died, lock released"
+    return re.split("[,:;]", describe_outcome(record.get("outcome") or UNKNOWN))[0]
+
+
+def _shorten_do(service: ServicePlan, now: dict, due: PlaybookCommand | None) -> str:
+    """Return what to do in a word or two. The whole command stands below the table."""
+    if due:
+        return due.playbook[: -len(".yml")]
+    return "configure it" if service.todo == NEW else str(now["do"])
 
 
 _ROLLING_BACK = "on the way back"
@@ -168,33 +226,43 @@ def _findings(service: ServicePlan, waits: bool) -> list:
     return list({one["msg"]: one for one in found}.values())
 
 
-def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
-    """Lines on a service that is not simply up: its nodes, why they do not serve, and what to type.
+class Trouble(NamedTuple):
+    """What there is to say of a service that is not simply up: ``lines`` on its nodes, and what to type."""
 
-    ``now`` is the result of status_of.
-    """
+    lines: Sequence[str] = ()
+    instructions: Sequence[Instruction] = ()
+
+
+def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
+    """Return the trouble of a service as lines, in which each command follows its purpose."""
+    lines, instructions = find_trouble(service, now)
+    return [*lines, *(f"{purpose}, type: {format_to_type(do, command_for)}" for purpose, do in instructions)]
+
+
+def find_trouble(service: ServicePlan, now: dict) -> Trouble:
+    """Return how a service's nodes are, why they do not serve, and what to type. ``now`` is the result of status_of."""
     states, held = get_node_states(service), service.held_since
     is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING, PARTLY_SERVING) for one in states.values())
     if service.todo == NEW:
-        return []
+        return Trouble()
     conditions = format_condition_lines(classify_nodes(service))
     if service.in_place and service.next.do:
         when = "When the refusals are fixed" if service.next.refusals else "To do that"
         (restore,) = add_take_over(service, [Instruction(when, service.next.do)])
         advice = "Stop no pod. Restore the file for TimeLock, which costs no outage."
-        return [f"{advice} {restore.purpose}, type: {format_to_type(restore.do, command_for)}"]
+        return Trouble(instructions=[restore._replace(purpose=f"{advice} {restore.purpose}")])
     if now["do"] == WAIT:
-        return [f"{describe_service_nodes(service)}.", *conditions]
+        return Trouble([f"{describe_service_nodes(service)}.", *conditions])
     if not (is_amiss or now["again"] or service.next.repair):
-        return conditions
+        return Trouble(conditions)
     lines = (
         [f"{describe_service_nodes(service)}.", *conditions, *format_log_causes(states).values()]
         if is_amiss
         else conditions
     )
     lines += [f"down since {min(held.values())}."] if held and service.down else []
-    commands = add_take_over(service, list_instructions(service, find_way_out(service), after_failure=False))
-    return lines + [f"{purpose}, type: {format_to_type(do, command_for)}" for purpose, do in commands]
+    instructions = list_instructions(service, find_way_out(service), after_failure=False)
+    return Trouble(lines, add_take_over(service, instructions))
 
 
 def status_of(service: ServicePlan) -> dict:

@@ -102,7 +102,8 @@ def test_the_status_names_the_side_of_each_pod_and_the_command_stops_none():
     service, said = found["services"]["orders"], "\n".join(fleet_status(found)["lines"])
     assert (codes(service), service["nodes_to_stop"], service["in_place"]) == ([], [], ["orders-1", "orders-2"])
     assert "on TimeLock (started before the file changed): pod/a. Pods with the old file" in said
-    assert "costs no outage. To do that, type: migrate.yml --limit" in said and "node-on-old-service" not in said
+    assert "costs no outage. To do that, type:\n  migrate.yml --limit" in said
+    assert "node-on-old-service" not in said
     assert "deletes only the pods" in said and "Recreate" not in said and found["rehearsal_lines"] == []
 
 

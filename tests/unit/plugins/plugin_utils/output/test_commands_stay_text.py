@@ -120,7 +120,7 @@ def test_the_advice_and_each_command_of_the_status_take_over_the_lock_whatever_i
     plan = fleets.plan(fleets.nodes("held", "held"), store, fleets.LISTED, holder_gone=lambda _holder: False)
     text = "\n".join(fleet_status(plan, build_playbook_command)["lines"])
 
-    commands = re.findall(", type: (.*)", text)
+    commands = re.findall(", type:\n  (.*)", text)
     advised = re.findall("has died, add (.*) to the command", text)
     assert commands and advised, text
     for line in (*commands, *(f"ansible-playbook resume.yml {option}" for option in advised)):

@@ -64,7 +64,7 @@ def test_a_node_is_starting_within_its_timeout_and_nothing_is_to_be_typed_for_it
 def test_a_node_has_the_condition_that_was_read(second, facts, condition, do, words):
     now, text = status(second, **facts)
     assert now["conditions"].get("orders-2") == condition and words in text
-    assert do in (None, now["do"]) and ("type: " in text) == (do in (None, START))
+    assert do in (None, now["do"]) and ("type:" in text) == (do in (None, START))
 
 
 @pytest.mark.parametrize(("served_at", "condition"), [("11:59:58", "hung"), ("11:50:00", "starting")])

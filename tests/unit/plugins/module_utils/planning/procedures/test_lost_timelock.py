@@ -114,12 +114,12 @@ def test_it_is_wanted_where_something_in_the_store_is_above_its_backup():
 
 @pytest.mark.parametrize("timelock", [fleets.NO_QUORUM, EMPTY], ids=["it does not answer", "a new one has nothing"])
 def test_where_timelock_is_lost_status_says_what_to_type(timelock):
-    told = "type: abort.yml --limit orders-1,orders-2,orders-3"
+    told = "  abort.yml --limit orders-1,orders-2,orders-3"
     for direction in ("migrate", "reverse"):
         lost = plan(number=None, direction=direction, timelock=timelock)
-        assert any(line.endswith(told) for line in fleet_status(lost[0])["lines"])
+        assert told in fleet_status(lost[0])["lines"]
     lines = fleet_status(plan(number=None, direction="migrate", record={"journal": None})[0])["lines"]
-    assert not any(line.endswith(told) for line in lines)
+    assert told not in lines
 
 
 def test_a_way_back_that_did_not_end_goes_on_by_the_number_on_record_while_no_node_has_a_file_for_timelock():
