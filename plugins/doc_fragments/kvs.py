@@ -75,6 +75,11 @@ _KVS = r"""
         description: The prefix of the names of AtlasDB's tables (C(ddl.tablePrefix)).
         type: str
         default: ""
+      punch_scan:
+        description: For the roles only. An earlier RV(atlasdb.timelock.timestamp_info#module:punch_scan), which then
+          takes the place of a new scan.
+        type: dict
+        version_added: 1.2.0
       tls:
         description:
           - Whether to encrypt the connection to Cassandra. With O(kvs.ca_path) or O(kvs.client_cert) it is encrypted

@@ -33,6 +33,7 @@ KVS = {
         "search_path": {"type": "str"},
         "service_settings": {"type": "dict"},
         "table_prefix": {"type": "str", "default": ""},
+        "punch_scan": {"type": "dict"},
         "tls": {"type": "bool", "default": False},
         "ca_path": {"type": "path"},
         "client_cert": {"type": "path"},

@@ -118,6 +118,8 @@ class StoreReading(NamedTuple):
     taken: Stamp | None = None
     punched: float = 0.0
     """When a client last wrote down a timestamp of a block that the unfinished run has not recorded, by its clock."""
+    may_lack_punches: bool = False
+    """Whether the ``witnesses`` are from an old or partial scan. They were issued, but higher ones may be there."""
 
     @classmethod
     def from_result(cls, store: Mapping[str, Any]) -> StoreReading:
@@ -127,9 +129,11 @@ class StoreReading(NamedTuple):
         fault = None if is_sound else Refusal(store["code"], str(store.get("reason")))
         witnesses = [int(witness["number"]) for witness in store.get("corroboration") or ()]
         identity, record = cast(Identity, store.get("identity") or {}), store.get("record") or {}
+        scan = store.get("punch_scan")
         return cls(
             store.get("state"), int(number), bool(store.get("guarded")), fault, witnesses, identity, record,
             bool(store.get("fenced")), store.get("taken"), store.get("punched") or 0.0,
+            may_lack_punches=bool(scan and not scan["is_conclusive"]),
         )  # fmt: skip
 
     @property
@@ -137,6 +141,8 @@ class StoreReading(NamedTuple):
         return BoundReading(self.number, self.taken) if self.taken else None
 
     def may_have_punch_above(self, number: int) -> bool:
+        if self.may_lack_punches:
+            return True
         return not self.witnesses or max(self.witnesses) > number
 
     def has_new_block_since(self, number: int) -> bool:

@@ -162,6 +162,11 @@ bound_read:
   returned: for O(state=taken) with O(observations), except in check mode
   type: dict
   version_added: 1.1.0
+punch_scan:
+  description: For the roles only. See RV(atlasdb.timelock.timestamp_info#module:punch_scan).
+  returned: for O(state=noted) and O(state=released) with O(observations)
+  type: dict
+  version_added: 1.2.0
 permits:
   description: For the roles only. Each node's permit of this epoch, for M(atlasdb.timelock.node_online).
   returned: for O(state=noted) and O(state=released) with O(observations)

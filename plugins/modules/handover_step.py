@@ -199,6 +199,11 @@ bound_read:
   returned: for O(step=lock) and O(step=decide)
   type: dict
   version_added: 1.1.0
+punch_scan:
+  description: The outage's RV(atlasdb.timelock.timestamp_info#module:punch_scan), which later steps use too.
+  returned: if this step or an earlier one has scanned C(_punch) after the stop
+  type: dict
+  version_added: 1.2.0
 turns_back:
   description: Whether the run rolls back by itself.
   returned: for O(step=decide) and O(step=record_recovery)

@@ -110,6 +110,14 @@ punched:
   returned: success
   type: float
   version_added: 1.1.0
+punch_scan:
+  description:
+    - For the roles only. Null unless C(_punch) had to be scanned, as on Cassandra with a partitioner that hashes its
+      keys. A scan ends after about 3 seconds.
+    - It has the C(highest) timestamp that was read, whether the scan C(is_whole), and when it was C(taken).
+  returned: success
+  type: dict
+  version_added: 1.2.0
 taken:
   description: The time just after the bound was read, by the controller's clocks.
   returned: success

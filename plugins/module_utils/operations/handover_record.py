@@ -22,7 +22,7 @@ from ..route import get_current_route
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..sources import as_entry
-from ..stores.bound_changes import read_for_gate
+from ..stores.bound_changes import read_bound, read_for_gate
 from ..stores.interface import Store
 from ..stores.lock import Claim, must_take, noted, released_by, taken
 from ..stores.opening import open_store
@@ -95,8 +95,11 @@ def handover_record(
         if caller.check_mode or start:
             require_guard(before, guard)
         if seen:
-            grant = decide_write(read_for_gate(store), seen, changes, start and Start(**start), guard, stamp_now())
-            changes, granted = grant.changes, {"permits": grant.permits, "left_out": grant.left_out}
+            found = read_bound(store)
+            reading = StoreReading.from_result(found)
+            grant = decide_write(reading, seen, changes, start and Start(**start), guard, stamp_now())
+            changes = grant.changes
+            granted = {"permits": grant.permits, "left_out": grant.left_out, "punch_scan": found["punch_scan"]}
         after = noted(before, guard, changes, release) if caller.check_mode else store.note(guard, changes, release)
         return {**_result(before, after), **granted}
 

@@ -15,6 +15,7 @@ from ..refusal import Refusal
 from ..run.journal_line import IssuedTimestampEvidence
 from ..snapshot import SocketEndpoints
 from ..stores.clients.sessions import SeenSessions
+from ..stores.punch import PunchScan
 from ..stores.record import FlatHandoverRecord
 from .procedure import Procedure
 
@@ -107,6 +108,7 @@ class StoreSnapshot(SeenSessions, total=False):
     guarded: bool
     fenced: bool
     punched: float | None
+    punch_scan: PunchScan | None
     taken: Stamp
     code: str | None
     reason: str

@@ -39,7 +39,7 @@ def let_migrate(caller: StepModuleCaller, inputs: StepInput) -> SelfMigrationApp
     fresh = query_timelock(caller, context, kvs_identity=before["identity"], **get_lock_arguments(context))
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
     result.store = read_store_and_client_writes(caller, context, fresh)
-    result.idle = build_new_idle_period(fresh, result.store)
+    result.idle = build_new_idle_period(inputs, fresh, result.store)
     require_outage_within_limit(inputs.plan, get_outage_seconds(context), context.window_limit)
     if (number := get_bound_or_backup(result.store)) != int(inputs.bound.ts):
         raise another_number(number, int(inputs.bound.ts))

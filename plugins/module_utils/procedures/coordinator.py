@@ -21,6 +21,7 @@ from ..proofs import LOCK, stamp_now
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
+from ..stores.punch import PunchScan
 from ..stores.record import RecordedRunState
 from .node_progress import prove_nodes_stopped
 from .results import LockReleaseResult, SomeResult, StepResult
@@ -36,6 +37,8 @@ class StepModuleCaller(Caller):
     and with it the record.
     An unavailable store is waited for, for ``store_timeout`` seconds in all. Its restart has cut off every client, so a
     forgotten one then gets ``reconnect_seconds`` to show its session again.
+
+    In an outage, the first call that scans the store's punches does so for all later ones: see ``punch_scan``.
     """
 
     def __init__(self, task: Caller, effect: str | None) -> None:
@@ -48,15 +51,25 @@ class StepModuleCaller(Caller):
         self.changed = False
         self.diffs: list[Result] = []
         self.result_so_far = StepResult()
+        self.is_in_outage = False
+        self.punch_scan: PunchScan | None = None
 
     def perform(self, call: Call) -> Result:
         if call.module in EFFECTS and call.module not in (self._effect, self._effect and handover_record.__name__):
             raise ValueError(f"{call.module} is not the effect of this step")
-        result = self._retry_while_unavailable(call._replace(step=self.attributed_step))
+        result = self._retry_while_unavailable(self._add_punch_scan(call)._replace(step=self.attributed_step))
+        if self.is_in_outage and result.get("punch_scan"):
+            self.punch_scan = result["punch_scan"]
         if not went_wrong(result):
             self.changed = self.changed or bool(result.get("changed"))
             self.diffs += [result["diff"]] if result.get("diff") else []
         return result
+
+    def _add_punch_scan(self, call: Call) -> Call:
+        if not self.punch_scan or "kvs" not in call.arguments:
+            return call
+        kvs = {**call.arguments["kvs"], "punch_scan": self.punch_scan}
+        return call._replace(arguments={**call.arguments, "kvs": kvs})
 
     def _retry_while_unavailable(self, call: Call) -> Result:
         """Perform the ``call``, and repeat it with backoff while the store is unavailable, up to the timeout.

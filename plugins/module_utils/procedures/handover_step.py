@@ -12,8 +12,10 @@ import traceback
 from ..refusal import Refusal
 from ..run.operation import Caller, Failed, Result
 from ..stores.interface import STORE_AWAY
+from ..stores.punch import PunchScan
 from .coordinator import StepModuleCaller
-from .results import NODE_RESULT_NAMES, StepResult
+from .node_progress import was_task_sent
+from .results import NODE_RESULT_NAMES, RESULT_CLASSES, StepResult
 from .step_input import StepInput
 from .table import TASKS, StepTask
 
@@ -62,16 +64,35 @@ def handover_step(options: Result, task_caller: Caller, registered: Result | Non
     steady_seconds = 0.0
     try:
         overrides = {name: options[option] for name, option in _OPTION_BY_INPUT.items() if option in options}
-        inputs = StepInput.from_arguments({**(registered or {}), **overrides})
+        arguments = {**(registered or {}), **overrides}
+        inputs = StepInput.from_arguments(arguments)
         steady_seconds = inputs.context.steady_seconds
         # A step that has failed for want of the store has waited for it already.
         caller.store_timeout = 0.0 if inputs.failure.code == STORE_AWAY else inputs.context.store_timeout
         caller.reconnect_seconds = float(inputs.context.session_wait)
+        caller.is_in_outage = _has_outage_begun(inputs)
+        caller.punch_scan = _find_latest_punch_scan(arguments)
         result = (task.function(caller, inputs) or StepResult()).as_dict()
     except Exception as error:
         result = {**caller.result_so_far.get_non_default_fields(), **_build_failure_result(options["step"], error)}
-    extras = {key: value for key, value in (("step", caller.attributed_step), ("diff", caller.diffs)) if value}
+    optional = {"step": caller.attributed_step, "diff": caller.diffs, "punch_scan": caller.punch_scan}
+    extras = {key: value for key, value in optional.items() if value}
     return {**result, **extras, "ended": time.time(), "steady_seconds": steady_seconds, "changed": caller.changed}
+
+
+def _has_outage_begun(inputs: StepInput) -> bool:
+    """Return whether the run has stopped the service. In a rolling restart, the other nodes go on writing punches."""
+    return any(map(was_task_sent, inputs.offline)) and not inputs.context.procedure.keeps_namespace
+
+
+def _find_latest_punch_scan(arguments: Result) -> PunchScan | None:
+    """Return the scan that the last of the earlier steps has handed on, if any has."""
+    results = [arguments.get(name) or {} for name in RESULT_CLASSES]
+    with_scan = [result for result in results if result.get("punch_scan")]
+    if not with_scan:
+        return None
+    scan: PunchScan = max(with_scan, key=lambda result: result["ended"])["punch_scan"]
+    return scan
 
 
 def _build_failure_result(step: str, error: Exception) -> Result:

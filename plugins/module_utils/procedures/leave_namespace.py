@@ -38,6 +38,9 @@ def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeri
     idle.left = query_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
     nodes = require_nodes_to_start(inputs, ())  # At this point the service can still be restored.
     record_nodes(caller, inputs, {})
+    if idle.left and "written" in (idle.written or {}):
+        # Only a second look shows whether a client has written meanwhile. It is left out if the first was not whole.
+        caller.punch_scan = None
     idle.left = take_final_namespace_timestamp(caller, context, idle)
     idle.nodes, idle.young = nodes, are_proofs_recent(idle.proofs, context.max_proof_age)
     # A rollback gives the nodes their files next, once this step is not taken again. A rename reads back first.
@@ -83,12 +86,15 @@ def read_store_and_client_writes(caller: StepModuleCaller, context: ServiceConte
     return timestamp_info(caller, kvs=context.kvs, written=True, clocks_ahead=ahead)
 
 
-def build_new_idle_period(answer: Result, store: Result) -> Result:
+def build_new_idle_period(inputs: StepInput, answer: Result, store: Result) -> Result:
     """Return the start of a period in which the TimeLock namespace is unused, for a later rollback to continue.
 
-    It begins now, before the first node starts.
+    It begins now, before the first node starts. If the punches must be scanned, ``store`` lacks the clients' latest
+    writes, and they are taken from the step that has made the scan.
     """
-    return NamespaceIdlePeriod(left=answer, written=store if "written_lately" in store else None).as_dict()
+    readings = (store, inputs.bound.store)
+    written = next((reading for reading in readings if "written_lately" in reading), None)
+    return NamespaceIdlePeriod(left=answer, written=written).as_dict()
 
 
 def query_old_namespace(caller: StepModuleCaller, context: ServiceContext, **options: Any) -> Result | None:

@@ -10,7 +10,6 @@ from ..bound import LEAP
 from ..gate.changes import Start
 from ..operations.kvs_sessions_info import UNSEEN_HOST
 from ..operations.timelock_fast_forward import timelock_fast_forward
-from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
 from ..proofs import SESSIONS
@@ -55,7 +54,8 @@ def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     context, bound = inputs.context, caller.track_result(HandoverBound())
     with caller.attribute_to_step("stop"):
         stops, sessions = prove_nodes_stopped(inputs), require_no_other_sessions(caller, inputs)
-    bound.proofs, bound.store = [*stops, *filter(None, [sessions["proof"]])], timestamp_info(caller, kvs=context.kvs)
+    bound.store = read_store_and_client_writes(caller, context, NamespaceIdlePeriod.from_registered(context.idle).left)
+    bound.proofs = [*stops, *filter(None, [sessions["proof"]])]
     checks.require_outage_within_limit(inputs.plan, get_outage_seconds(context), context.window_limit)
     ts = checks.verify_handover_bound(inputs.plan, bound.store)
     if bound.store["bound"] and str(ts) != inputs.lock.document.get("sides", {}).get("bound"):
@@ -144,7 +144,7 @@ def verify_store_and_timelock(
         caller, inputs.context, kvs_identity=result.store["identity"], **get_lock_arguments(inputs.context)
     )
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
-    result.idle = build_new_idle_period(fresh, result.store)
+    result.idle = build_new_idle_period(inputs, fresh, result.store)
     handover = checks.prove_timestamp_handover(inputs.plan, result.store, inputs.bound.store, fresh["fresh_timestamp"])
     sessions = _check_sessions_after_invalidation(caller, inputs, result)
     result.proofs = list(filter(None, [sessions["proof"]]))

@@ -11,12 +11,15 @@ from dataclasses import asdict
 
 from ..bound import StoreState
 from ..gate.proof_rules import Proofs
-from ..proofs import stamp_now
+from ..proofs import age, stamp_now
 from ..readings import StoreReading
 from ..refusal import Refusal
 from .interface import STORE_AWAY, Change, Store
-from .punch import CLOCK_AHEAD_SECONDS
+from .punch import CLOCK_AHEAD_SECONDS, PunchScan
 from .record import RecordedRunState
+
+_RECENT_SCAN_SECONDS = 30.0
+"""For so long a scan of the punches counts as the present state: the few tasks that decide a restore and permit it."""
 
 
 def describe(state: StoreState) -> dict:
@@ -30,6 +33,7 @@ def read_bound(store: Store, state: StoreState | None = None) -> dict:
     corroboration = store.corroboration()
     state, record = state or store.read(), store.record()
     run = record.document if state.bound and record and record.document.get("unfinished") else RecordedRunState()
+    punched = _date_new_block(store, run, state.bound)
     return {
         **asdict(state),
         "taken": stamp_now(),
@@ -37,15 +41,36 @@ def read_bound(store: Store, state: StoreState | None = None) -> dict:
         "identity": store.identity(),
         "record": record and record.flatten(),
         "fenced": _is_fenced(store, run),
-        "punched": _date_new_block(store, run, state.bound),
+        "punched": punched,
+        "punch_scan": _judge_scan(store.get_punch_scan(), state.bound, punched),
     }
+
+
+def _judge_scan(scan: PunchScan | None, bound: int | None, punched: float | None) -> PunchScan | None:
+    """Return the ``scan`` with what later calls need of it, and with whether it can show that a block is unused."""
+    if scan is None:
+        return None
+    judged = scan.copy()
+    judged.setdefault("bound", bound)
+    judged.setdefault("punched", punched)
+
+    # A client may have written into the part that was not read, or since the scan.
+    is_recent = 0 <= age(scan["taken"], stamp_now()) <= _RECENT_SCAN_SECONDS
+    has_same_bound = judged["bound"] == bound
+    judged["is_conclusive"] = scan["is_whole"] and is_recent and has_same_bound
+    return judged
 
 
 def _date_new_block(store: Store, run: RecordedRunState, bound: int | None) -> float | None:
     """Return the time of the latest punch from a block that was taken since the ``run`` last recorded the bound."""
     recorded = int(run.get("sides", {}).get("own_bound", 0))
+    if not 0 < recorded < (bound or 0):
+        return None
+    scan = store.get_punch_scan()
+    if scan and "punched" in scan:
+        return scan["punched"]  # An earlier call has made the scan, and only that one had its rows.
     try:
-        rows = store.punch_rows(int((time.time() + CLOCK_AHEAD_SECONDS) * 1000)) if 0 < recorded < (bound or 0) else []
+        rows = store.punch_rows(int((time.time() + CLOCK_AHEAD_SECONDS) * 1000))
     except Refusal:
         return None
     return max((row.at / 1000 for row in rows if recorded < row.timestamp <= bound), default=None)

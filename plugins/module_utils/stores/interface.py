@@ -18,6 +18,7 @@ from .lock import Claim
 from .punch import (
     RECENT_ROWS_LIMIT,
     ROWS_PER_LOOKUP,
+    PunchScan,
     PunchTimeAndTimestamp,
     decode_time_from_punch_key,
     find_max_time_and_timestamp,
@@ -177,6 +178,13 @@ class Store:
             PunchTimeAndTimestamp(decode_time_from_punch_key(key), number)
             for key, number in sorted(self.rows_at([until], RECENT_ROWS_LIMIT)[0])
         ]
+
+    def get_punch_scan(self) -> PunchScan | None:
+        """The one scan from which a store that cannot seek punches has answered. None for any other store."""
+        return None
+
+    def forget_punch_scan(self) -> None:
+        """Have the next question about punches answered from a new read. A store that can seek them always does."""
 
     def bound_written(self) -> int | None:
         """When the live bound was written, in milliseconds since 1970; None where the store does not tell."""

@@ -14,6 +14,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import TypedDict
+
+from ..proofs import Stamp
 
 ROWS_PER_LOOKUP = 3
 """The number of punch rows read per time: a failed client may write an old timestamp late, beside newer ones."""
@@ -34,6 +37,25 @@ class PunchTimeAndTimestamp:
 
     at: int
     timestamp: int
+
+
+class PunchScan(TypedDict, total=False):
+    """What was found in a punch table that can only be read from end to end, which takes seconds.
+
+    A run hands it from one call to the next in ``kvs.punch_scan``, so that an outage has a single scan.
+    """
+
+    highest: int
+    """The largest timestamp that was read. It was issued, however old or partial the scan is."""
+    is_whole: bool
+    taken: Stamp
+
+    # These are added with the bound: see ``read_bound``.
+    bound: int | None
+    """The live bound, as it was read right after the scan."""
+    punched: float | None
+    is_conclusive: bool
+    """Whether a block of the present bound counts as unused if the scan has no timestamp of it."""
 
 
 def encode_time_as_punch_key(millis: int) -> bytes:

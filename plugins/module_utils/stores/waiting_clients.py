@@ -97,12 +97,17 @@ def require_no_writer(store: Store, seconds: float) -> None:
 def _poll_new_punches(store: Store, seconds: float) -> Iterator[set[PunchTimeAndTimestamp]]:
     """Yield, every few seconds until ``seconds`` have passed, all punches that were written since the call."""
     times = [int((time.time() + seconds + ahead) * 1000) for ahead in _CLOCKS_AHEAD_SECONDS]
-    earlier = {punch for until in times for punch in store.punch_rows(until)}
+    earlier = _read_punches_anew(store, times)
     deadline, is_last_look = time.monotonic() + seconds, False
     while not is_last_look:
         time.sleep(max(0.0, min(_LOOK_SECONDS, deadline - time.monotonic())))
         is_last_look = time.monotonic() >= deadline
-        yield {punch for until in times for punch in store.punch_rows(until)} - earlier
+        yield _read_punches_anew(store, times) - earlier
+
+
+def _read_punches_anew(store: Store, times: list[int]) -> set[PunchTimeAndTimestamp]:
+    store.forget_punch_scan()
+    return {punch for until in times for punch in store.punch_rows(until)}
 
 
 def _watch(store: Store, lowest: int, seconds: float) -> set[PunchTimeAndTimestamp]:

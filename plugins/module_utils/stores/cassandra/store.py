@@ -36,12 +36,14 @@ from ..interface import (
     describe_state,
     unseen,
 )
+from ..punch import PunchScan
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from ..session_names import SessionVisibility, StoreSession
-from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
+from . import cluster as cassandra_cluster, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .durability import FUTURE_WRITE_ADVICE, check_bound_lasts
 from .login import CassandraLogins
+from .punch import PunchTable
 from .record import CassandraRecord
 from .rights import missing_use
 from .row import TABLE, Cell, Cells
@@ -69,6 +71,7 @@ class CassandraStore(Store):
         self._connection = CassandraConnection(kvs)
         self._record = CassandraRecord(self._connection, self._keyspace)
         self._logins = CassandraLogins(kvs, self._connection, self._record)
+        self._punches = PunchTable(self._connection, self._keyspace, kvs.get("punch_scan"))
 
     def close(self) -> None:
         self._connection.close()
@@ -87,12 +90,18 @@ class CassandraStore(Store):
 
     def corroboration(self) -> list:
         manual = cassandra_row.decode(self._look()[1].manual)
-        punched = cassandra_punch.highest(self._connection, self._keyspace)
+        punched = self._punches.read_highest()
         witnesses = ((MANUAL_BACKUP, manual), (PUNCH_TABLE, punched))
         return [{"source": source, "number": number} for source, number in witnesses if number is not None]
 
     def rows_at(self, times: list, count: int) -> list:
-        return cassandra_punch.rows(self._connection, self._keyspace, times, count)
+        return self._punches.read_rows(times, count)
+
+    def get_punch_scan(self) -> PunchScan | None:
+        return self._punches.scan
+
+    def forget_punch_scan(self) -> None:
+        self._punches.forget_scan()
 
     def bound_written(self) -> int | None:
         rows = self._connection.look(cassandra_row.writing(self._keyspace), quorum=True) if self._table_id() else []

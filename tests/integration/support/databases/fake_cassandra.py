@@ -25,12 +25,11 @@ _UPDATE = re.compile(r"SET value=0x(?P<new>\w*) .*column1=0x(?P<column>\w+) .*IF
 _INSERT = re.compile(r"VALUES \(\w+, 0x(?P<column>\w+), -1, 0x(?P<new>\w*)\) IF NOT EXISTS")
 _TABLE, _PUNCHES = re.compile(r"(?<= FROM )\S+|^LIST \w+"), re.compile(r"(?:0x(\w+)\))? LIMIT (\d+)")
 _NODE = {
-    "cluster_name": "fake", "partitioner": "ByteOrderedPartitioner", "release_version": "3.11.19",
+    "cluster_name": "fake", "release_version": "3.11.19",
     "data_center": "dc1", "schema_version": "one", "rack": "rack1", "tokens": {"0"}, "now": 0,
 }  # fmt: skip
 _NODES = [{**_NODE, "host_id": address, "rpc_address": address, "peer": address} for address in REPLICAS]
 _CONSTANT_ROWS = {
-    "system.local": _NODES[:1],
     "system.peers": _NODES[1:],
     "system_schema.keyspaces": [
         {"replication": {"class": "NetworkTopologyStrategy", "dc1": "3"}, "durable_writes": True}
@@ -53,6 +52,7 @@ class FakeCassandra:
     """
 
     user, port = "dba", 9042
+    partitioner = "ByteOrderedPartitioner"
     kvs = {"type": "cassandra", "keyspace": "orders", "service_login": {"username": "orders", "password": "old"}}
 
     def __init__(self, bound: int):
@@ -82,6 +82,8 @@ class FakeCassandra:
     def look(self, statement: str, parameters: tuple = (), serial: bool = False, **level) -> list:
         self._reach(**level)
         table = _TABLE.search(statement)[0]
+        if table == "system.local":
+            return [{**_NODES[0], "partitioner": self.partitioner}]
         if table in _CONSTANT_ROWS:
             return _CONSTANT_ROWS[table]
         if table == "system_schema.tables":
@@ -108,7 +110,8 @@ class FakeCassandra:
 
     def scan(self, statement: str, _seconds: float, _quorum: bool = False) -> list:
         self._reach()
-        key, count = _PUNCHES.search(statement).groups()
+        clause = _PUNCHES.search(statement)
+        key, count = clause.groups() if clause else (None, len(self.punches))
         until = decode_time_from_punch_key(bytes.fromhex(key)) if key else float("inf")
         rows = [punch for punch in self.punches if punch[0] <= until][: int(count)]
         return [{"key": encode_time_as_punch_key(at), "column2": ~timestamp} for at, timestamp in rows]

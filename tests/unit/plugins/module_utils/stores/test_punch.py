@@ -68,7 +68,7 @@ HASHED = "org.apache.cassandra.dht.Murmur3Partitioner"
 def test_the_newest_rows_are_found_beside_one_of_a_wrong_clock(partitioner, monkeypatch):
     monkeypatch.setattr(cassandra_punch.time, "time", lambda: NOW / 1000)
     cluster = Cluster(partitioner)
-    assert cassandra_punch.highest(cluster, "orders") == 900
+    assert cassandra_punch.PunchTable(cluster, "orders").read_highest() == 900
     times = [NOW, NOW - 5 * MINUTE - 1, NOW - 1000 * MINUTE]
     assert _newest(cluster, "orders", times) == [
         PunchTimeAndTimestamp(NOW, 900),
@@ -84,5 +84,41 @@ def test_a_table_that_is_too_large_to_be_read_is_not_taken_for_one_without_a_row
         _newest(Cluster(HASHED), "orders", [NOW])
 
 
+def test_one_scan_answers_every_question_until_it_is_forgotten():
+    cluster = Cluster(HASHED)
+    table = cassandra_punch.PunchTable(cluster, "orders")
+    assert table.read_highest() == 900
+    assert table.read_rows([NOW], 1) == [[(encode_time_as_punch_key(NOW), 900)]]
+    assert cluster.read == len(cluster.rows)
+
+    table.forget_scan()
+    table.read_rows([NOW], 1)
+    assert cluster.read == 2 * len(cluster.rows)
+
+
+def test_an_earlier_scan_gives_its_highest_timestamp_and_is_not_taken_for_the_present_rows():
+    first = cassandra_punch.PunchTable(Cluster(HASHED), "orders")
+    first.read_highest()
+
+    cluster = Cluster(HASHED)
+    later = cassandra_punch.PunchTable(cluster, "orders", first.scan)
+    assert later.read_highest() == 900
+    with pytest.raises(Refusal, match="earlier scan"):
+        later.read_rows([NOW], 1)
+    assert cluster.read == 0
+
+
+def test_a_scan_that_breaks_off_keeps_what_it_has_read_and_is_not_whole():
+    class Failing(Cluster):
+        def scan(self, *_arguments):
+            yield {"key": encode_time_as_punch_key(NOW), "column2": ~900}
+            raise Refusal("kvs-unreachable", "The next page has timed out.")
+
+    table = cassandra_punch.PunchTable(Failing(HASHED), "orders")
+    assert table.read_highest() == 900
+    assert not table.scan["is_whole"]
+
+
 def _newest(cluster, keyspace: str, times: list) -> list:
-    return [find_max_time_and_timestamp(rows) for rows in cassandra_punch.rows(cluster, keyspace, times, 3)]
+    table = cassandra_punch.PunchTable(cluster, keyspace)
+    return [find_max_time_and_timestamp(rows) for rows in table.read_rows(times, 3)]
