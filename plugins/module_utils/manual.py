@@ -21,6 +21,7 @@ PAGES = {
     "A service has a fence": "runbook.md",
     "A service takes its timestamps from another one": "runbook.md",
     "An immutable configuration": "kubernetes.md",
+    "Another namespace on TimeLock": "runbook.md",
     "Back to embedded timestamps": "runbook.md",
     "Change the leader blocks": "runbook.md",
     "Files for TimeLock, and an active store": "runbook.md",

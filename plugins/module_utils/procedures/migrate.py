@@ -70,7 +70,7 @@ def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
 def fast_forward(caller: StepModuleCaller, inputs: StepInput) -> FastForwardResult:
     """Advance TimeLock above the handover bound (TS), and check its fresh timestamp against all known ones."""
     context, bound = inputs.context, inputs.bound
-    # Nothing can invalidate the old namespace. Far behind, it fails a starting client's check of _punch.
+    # Nothing can invalidate the old namespace. Far behind, a client that still uses it stands out in _punch.
     leaps = inputs.plan.procedure.enters_new_namespace and not inputs.plan.is_open
     answer = timelock_fast_forward(
         caller, namespace=context.namespace, timestamp=str(int(bound.ts) + LEAP * leaps),

@@ -26,7 +26,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import com
 
 from .controller import CLOCK, Run, simulating
 from .history import Command, Event, History
-from .known import MIGRATE, RESUME, THREE, killed
+from .known import MIGRATE, RENAME, RESUME, THREE, killed
 from .playbooks import ROOT
 from .simulation import Simulation
 from .world import SERVICE
@@ -45,6 +45,7 @@ SCREENS = {
     "interrupt": [killed("migrate.yml", "read_back")],
     "take-over": [killed("migrate.yml", "read_back"), Event("change_operator"), RESUME],
     "rollback": [MIGRATE, Command("reverse.yml")],
+    "rename": [MIGRATE, Command(RENAME)],
     "status-embedded": [_STATUS],
     "status-unfinished": [killed("migrate.yml", "read"), _STATUS],
     "status-migrated": [MIGRATE, _STATUS],

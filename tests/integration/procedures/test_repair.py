@@ -73,18 +73,29 @@ def test_a_store_that_a_rehearsal_has_closed_turns_an_early_node_away_and_is_mig
 
 
 @pytest.mark.long("faults")
-def test_a_node_that_starts_with_its_old_namespace_after_a_rename_is_turned_away(lab, tmp_path):
+def test_a_node_that_starts_with_its_old_namespace_corrupts_the_data_as_the_rename_has_warned(lab, tmp_path):
     with fleet(lab, tmp_path, 1) as services:
         (service,), (node,) = services.services, services.nodes
         services.set(timelock_quiet_seconds=1)
         services.migrate()
         old = node.config_path.read_bytes()
-        assert services.play("rename_namespace.yml", "-e", f"timelock_rename_to={service.name}_2").ok
+        renamed = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={service.name}_2")
+        assert renamed.ok, renamed.tail
+        warning = f"a node that starts with the old namespace {service.name} after the rename corrupts the data"
+        assert any(f"note: {warning}" in line for line in renamed.said()), renamed.tail
+        assert any(warning in line for line in renamed.verdict), renamed.tail
         by_hand.store(lab, service.name).punch(node.fresh())
         node.stop()
-        by_hand.fast_forward(lab, service.name, by_hand.fresh_timestamp(lab, service.name) + 50_000_000)
         node.config_path.write_bytes(old)
-        _wait_until_turned_away(node, "a strict lower bound for the timestamp")
+        assert "config-drifted" in services.play("status.yml").output
+        services.assert_clean()
+
+        node.start()
+        node.wait_healthy()
+        services.await_more_timestamps()
+        assert "a strict lower bound for the timestamp" not in node.log()
+        with pytest.raises(AssertionError):
+            services.assert_clean()
 
 
 @pytest.mark.long("cassandra")

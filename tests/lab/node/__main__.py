@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import functools
 import os
 import signal
 import ssl
 import sys
+import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -85,31 +87,57 @@ def _run(options: argparse.Namespace) -> None:
     with contextlib.closing(store):
         store.open()
         store.create_punch_table()
-        timestamps = _create(read, options, store)
+        has_tried_punch = threading.Event()
+        timestamps = _create(read, options, store, has_tried_punch)
         origin = Origin(options.service, read.namespace, options.node, os.getpid(), timestamps.mode)
         take = _recorded(timestamps, Journal(options.journal, origin))
+        start_puncher = functools.partial(_start_puncher, read, options, timestamps, take, store, has_tried_punch)
+        checks_before_serving = isinstance(timestamps, TimeLockTimestamps)
+        if checks_before_serving:
+            start_puncher()
+            _check_after_first_punch(options, timestamps, store, has_tried_punch)
         serve(options.listen, read.port, timestamps, take, options.hang_seconds)
         log("INFO", "com.palantir.atlasdb.factory.TransactionManagers", "Successfully created, and now returning a"
             " transaction manager: this may not be fully initialised.")  # fmt: skip
         log("INFO", "org.eclipse.jetty.server.Server", "Started @1ms")
         work_when_idle(take, store.replace_broken)
-        if configuration.parse_version(options.atlasdb_version) >= WHEN_IDLE_SINCE:
-            punch_every_minute(*_sources_of_punches(read, options, timestamps, take), store)
+        if not checks_before_serving:
+            start_puncher()
         # This thread must keep waking: after a SIGSTOP another may get the SIGTERM, and it would never hear of it.
         Load(options.shared / "load.json", take).run()
 
 
-def _create(read: configuration.Configuration, options: argparse.Namespace, store: BoundStore) -> Timestamps:
+def _start_puncher(
+    read: configuration.Configuration, options: argparse.Namespace, timestamps: Timestamps,
+    take: Callable[[int], tuple[int, int]], store: BoundStore, has_tried_punch: threading.Event,
+) -> None:  # fmt: skip
+    if configuration.parse_version(options.atlasdb_version) >= WHEN_IDLE_SINCE:
+        punch_every_minute(*_sources_of_punches(read, options, timestamps, take), store, has_tried_punch)
+
+
+def _check_after_first_punch(
+    options: argparse.Namespace, timestamps: TimeLockTimestamps, store: BoundStore, has_tried_punch: threading.Event
+) -> None:
+    """The real client starts its puncher before it checks, and the punch mostly comes first. Here it always does."""
+    version = configuration.parse_version(options.atlasdb_version)
+    if version >= WHEN_IDLE_SINCE:
+        has_tried_punch.wait()
+    if version >= CHECKED_SINCE:
+        require_above_punch(timestamps.fresh, store)
+
+
+def _create(
+    read: configuration.Configuration, options: argparse.Namespace, store: BoundStore, has_tried_punch: threading.Event
+) -> Timestamps:
     def embedded() -> EmbeddedTimestamps:
         return EmbeddedTimestamps(store)
 
     def timelock() -> TimeLockTimestamps:
         migrates = read.store.invalidates
         invalidate = store.backup_and_invalidate if migrates else lambda: no_invalidator(read.store.kind)
-        client = _connect_to_timelock(read, options)
-        timestamps = TimeLockTimestamps(client, invalidate)
-        if configuration.parse_version(options.atlasdb_version) >= CHECKED_SINCE:
-            require_above_punch(client.fresh, store)
+        timestamps = TimeLockTimestamps(_connect_to_timelock(read, options), invalidate)
+        if read.initialize_async:
+            _check_after_first_punch(options, timestamps, store, has_tried_punch)
         return timestamps
 
     if read.mode == "leader":

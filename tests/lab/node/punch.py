@@ -6,7 +6,7 @@
 A row is dated by the clock of the lock service.
 
 Sources: KeyValueServicePuncherStore, AsyncPuncher, DefaultCleanerBuilder (AtlasDB 0.905.0) and the release notes of
-0.158.6.
+0.158.6. That the first punch comes before the check at the start was seen with 0.1175.0.
 """
 
 from __future__ import annotations
@@ -38,7 +38,10 @@ def encode(number: int) -> bytes:
 
 
 def require_above_punch(take: Callable[[int], tuple[int, int]], store: BoundStore) -> None:
-    """TimestampCorroborationConsistencyCheck: a client of TimeLock does not start below the latest entry."""
+    """TimestampCorroborationConsistencyCheck: a client of TimeLock does not start below the latest entry.
+
+    From 0.158.6 on the client punches first. The latest entry is then its own, and the check passes.
+    """
     lower_bound = store.read_punch(time.time())
     if (fresh := take(1)[0]) <= lower_bound:
         log("ERROR", "com.palantir.atlasdb.transaction.impl.consistency.TimestampCorroborationConsistencyCheck",
@@ -46,8 +49,13 @@ def require_above_punch(take: Callable[[int], tuple[int, int]], store: BoundStor
         raise AtlasFailure(f"Expected timestamp to be greater than {lower_bound}, but a fresh timestamp was {fresh}!")
 
 
-def punch_every_minute(take: Callable[[int], tuple[int, int]], clock: Callable[[], float], store: BoundStore) -> None:
-    """From now on. A timestamp that cannot be written is tried again a minute later, in place of a new one."""
+def punch_every_minute(
+    take: Callable[[int], tuple[int, int]], clock: Callable[[], float], store: BoundStore, has_tried: threading.Event
+) -> None:
+    """From now on. A timestamp that cannot be written is tried again a minute later, in place of a new one.
+
+    ``has_tried`` is set after the first attempt.
+    """
 
     def work() -> None:
         timestamp = None
@@ -60,6 +68,7 @@ def punch_every_minute(take: Callable[[int], tuple[int, int]], clock: Callable[[
             except AtlasFailure as error:
                 log("WARN", "com.palantir.atlasdb.cleaner.AsyncPuncher", f"Attempt to punch timestamp {timestamp}"
                     f" failed. Retrying in {PUNCH_PAUSE * 1000:.0f} milliseconds. | {error}")  # fmt: skip
+            has_tried.set()
             time.sleep(PUNCH_PAUSE)
 
     threading.Thread(target=work, daemon=True).start()

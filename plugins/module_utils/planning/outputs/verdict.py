@@ -21,6 +21,7 @@ from ..action_plan import (
     NOTHING,
     REFUSED,
     REHEARSED,
+    RENAMED,
     REPAIR_ONLINE,
     RESTORE_NODES,
     ROLLED_BACK,
@@ -33,6 +34,7 @@ from ..next_command import MIGRATE_FLEET_COMMAND, RENAME_OPTION
 from ..node_state import DOWN, NOT_SERVING, UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES
 from ..resume_abort import ABORT
+from ..procedures.rename import describe_danger_of_namespace
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
 from ..service_state import ServiceState
 from .conditions import describe_service_nodes, summarize_failure
@@ -470,6 +472,8 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     if end["left"]:
         lines.append(f"{end['left']}.")
     lines += _describe_closed(end, now)
+    if end["outcome"] == RENAMED and end["renamed_from"]:
+        lines.append(f"{describe_danger_of_namespace(end['renamed_from'])}.")
     for node in broken:
         lines.append(f"{service.nodes_left_out[node]['found']} {service.nodes_left_out[node]['do']}")
     if end["in_part"]:

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import build_unchecked_note
+from ...findings import Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, RENAME, ActionPlan
 from ..checks import record_checks, store_checks, timelock_checks, wall_clock_checks
@@ -161,6 +161,26 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
     return Refusal("timelock-namespace-used", found)
 
 
+def describe_danger_of_namespace(left: str) -> str:
+    """Return the warning on the namespace that a rename has ``left``, for the plan and for the last screen.
+
+    TimeLock cannot close a namespace. A client's own check of _punch passes, since it reads the row that the client
+    has just written.
+    """
+    return (
+        f"a node that starts with the old namespace {left} after the rename corrupts the data, and nothing stops it."
+        " Pause deployments until every template, image and spare host has the new namespace: see 'Another namespace"
+        " on TimeLock' in the manual"
+    )
+
+
+def note_danger_of_old_namespace(service: ServiceFacts, course: ActionPlan) -> list[Finding]:
+    left = former(service)
+    if course.todo != RENAME or not left:
+        return []
+    return [build_note(describe_danger_of_namespace(left))]
+
+
 CHECKS = (
     *NODE_CHECKS,
     check_no_third_namespace,
@@ -171,6 +191,7 @@ CHECKS = (
     *RECORD_CHECKS,
     timestamp_source,
     new_namespace,
+    note_danger_of_old_namespace,
 )
 
 

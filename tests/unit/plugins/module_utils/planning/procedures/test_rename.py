@@ -48,9 +48,16 @@ def test_a_migrated_service_is_renamed_with_all_its_nodes_stopped():
 
 def test_a_name_that_nobody_compared_with_those_of_services_left_out_is_noted():
     unseen = {**fleets.node(4, "users"), "look": None}
-    (note,) = plan(nodes(*MIGRATED), others=[unseen])[1]["notes"]
+    note, warning = plan(nodes(*MIGRATED), others=[unseen])[1]["notes"]
     assert note.startswith("not checked: ") and "namespace shop" in note
-    assert plan(nodes(*MIGRATED), others=[fleets.node(4, "users")])[1]["notes"] == []
+    assert plan(nodes(*MIGRATED), others=[fleets.node(4, "users")])[1]["notes"] == [warning]
+
+
+def test_the_plan_warns_of_the_old_namespace_only_if_it_renames():
+    (warning,) = plan(nodes(*MIGRATED))[1]["notes"]
+    assert warning.startswith("a node that starts with the old namespace orders after the rename corrupts the data")
+    assert "Pause deployments until every template, image and spare host has the new namespace" in warning
+    assert plan(nodes(*MIGRATED, namespaces=["shop"] * 3), listed=("orders", "shop"))[1]["notes"] == []
 
 
 @pytest.mark.parametrize(("record", "todo", "old"), [(None, "nothing", None), (BEGUN, "rename", "orders")])
