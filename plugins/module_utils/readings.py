@@ -181,9 +181,14 @@ class StoreReading(NamedTuple):
         return self.get_recorded("bound")
 
     @property
+    def recorded_bound(self) -> int:
+        """The highest live bound that a run has read and recorded. Release 1.1.0 kept only that of its last write."""
+        return max(int(self.record.get("seen_bound", 0)), int(self.entry.get("own_bound", 0)))
+
+    @property
     def highest_of_bound_and_record(self) -> int:
         """The highest of the store's own number and those that runs have recorded. Clients' timestamps are left out."""
-        return max(self.number, *map(self.get_recorded, self.record.get("numbers") or ()), 0)
+        return max(self.number, self.recorded_bound, *map(self.get_recorded, self.record.get("numbers") or ()))
 
     @property
     def highest(self) -> int:
@@ -261,6 +266,8 @@ class Observations(NamedTuple):
     servers: Sequence[str] = ()
     repairs: bool = False
     """Whether the operator has asked for a repair."""
+    accept_identity: str | None = None
+    """The operator's reason why a store that was restored or moved has lost nothing."""
 
     @classmethod
     def from_data(cls, data: Mapping[str, Any]) -> Observations:

@@ -13,8 +13,8 @@ from ..bound import INVALIDATED
 from ..proofs import Guard, Stamp
 from ..readings import NodeReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
-from ..sources import EMBEDDED, UNKNOWN, Sources, as_entry
-from . import second_service, starts
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry
+from . import restores, second_service, starts
 from .epochs import OWN, STAGED, Permit
 from .missing_nodes import count_nodes
 from .proof_rules import Proofs, expire_readings
@@ -42,9 +42,9 @@ def decide_write(
 ) -> Grant:
     """Return what the run of ``guard`` may write into the record, with the permits for a ``start``; or refuse.
 
-    ``changes`` are the fields that the run wants to write. The gate adds the entry on the nodes. The caller hands out
-    the permits only after the write has succeeded, so a node's source is on record before the node can start on it.
-    The record calls that entry ``sides``.
+    ``changes`` are the fields that the run wants to write. The gate adds the entry on the nodes, which the record
+    calls ``sides``, and the bound that the store has. The caller hands out the permits only after the write has
+    succeeded, so a node's source is on record before the node can start on it.
     """
     seen = seen._replace(nodes=expire_readings(seen, now))
     sources = update_sources(store, seen, guard, now)
@@ -69,7 +69,8 @@ def decide_write(
     # PostgreSQL's timeline grows with each failover. The entry keeps the one from the lock, so that after a failover
     # the next run sees the difference, and distrusts the entry.
     timeline = store.entry.get("timeline", store.identity.get("timeline"))
-    return Grant({**allowed, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
+    of_store = restores.build_store_notes(store, changes, guard)
+    return Grant({**allowed, **of_store, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
 
 
 def _require_whole_inventory(
@@ -187,6 +188,7 @@ def check_start(sources: Sources, store: StoreReading, seen: Observations, sourc
       operator confirms that client to be down (rule 6);
     - any start if the store has a fault, or if the source is not the one in use (rule 5);
     - embedded nodes on a bound that is not live, or has fallen below a known timestamp (rule 5);
+    - embedded nodes on a store that may be from a backup, until that is settled (rule 5);
     - any start while a node that is not retired may be on another source (rule 3).
     """
     if source == EMBEDDED and store.is_live:
@@ -198,7 +200,14 @@ def check_start(sources: Sources, store: StoreReading, seen: Observations, sourc
             return in_the_open
 
     # Rules 3 and 5: the source must be the one in use, which an invalidated store is not. No node may be on another.
-    return starts.check_source_in_use(sources, store, seen.nodes, source)
+    refusal = starts.check_source_in_use(sources, store, seen.nodes, source)
+    if refusal or source != EMBEDDED:
+        return refusal
+
+    # Rule 5. The nodes were read before the lock, so one that is held by now settles no sign of a restore.
+    held = {name for name, entry in sources.nodes.items() if entry == HELD}
+    nodes = {name: node._replace(serves=node.serves and name not in held) for name, node in seen.nodes.items()}
+    return restores.check_store_not_restored(store, seen._replace(nodes=nodes))
 
 
 def _list_wanted_nodes(nodes: Readings, start: Start) -> list[str]:

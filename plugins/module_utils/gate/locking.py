@@ -41,7 +41,7 @@ def _without_restored_record(store: StoreReading, seen: Observations) -> StoreRe
     If a node has obeyed a run that the record lacks, the record is from a backup. A repair keeps its list of nodes, so
     that none is forgotten. The entry loses its epoch, so its sources are not trusted. The repair needs no more, since
     it sets a number above all that was issued: the safety page lists that number among what the rules trust. Any other
-    run keeps the whole record, and the plan refuses that run without timelock_accept_identity.
+    run keeps the whole record, and needs the sign of the restore to be settled (restores.py).
     """
     if seen.repairs and store.count_lost_runs(seen.nodes):
         return store._replace(record={"sides": {"nodes": store.entry.get("nodes", {})}})

@@ -19,7 +19,7 @@ from . import staging
 from .commands import launch, saved_environment
 from .commands.command import Command
 from .files import hold, switching
-from .files.epoch import Run
+from .files.epoch import REPAIR, Run
 from .node import LocalNode
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
@@ -100,6 +100,8 @@ def go_offline(
     else:
         seen = marker["seen"]
         _take_again(node, marker, look, progress)
+        if run.playbook == REPAIR and hold.withdraw_checklist(node.install):
+            progress["changed"] = True
     progress.update(held=True, seen=seen)
     if stop and (look.running or look.state.active):
         progress["changed"] = True

@@ -14,6 +14,7 @@ from ..gate.changes import Start, decide_write
 from ..gate.epochs import require_guard
 from ..gate.locking import begin
 from ..gate.proof_rules import expire_readings
+from ..gate.restores import require_may_lock
 from ..identity import Identity, require_same_store
 from ..proofs import Guard, describe, stamp_now
 from ..readings import Observations, StoreReading
@@ -106,6 +107,7 @@ def handover_record(
 
 def _read_sides(reading: StoreReading, seen: Observations) -> NodeTimestampSources:
     """Return the record of the nodes with which the gate lets a run begin. The lock gives it its epoch."""
+    require_may_lock(reading, seen)
     seen = seen._replace(nodes=expire_readings(seen, stamp_now()))
     servers = reading.record.get("servers")
     is_same = not servers or is_same_cluster(servers, seen.servers, get_current_route().resolve_host)

@@ -33,6 +33,7 @@ from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch
 from .service import plan_service
 from .service_plan import ServicePlan
 from .service_state import ServiceState
+from .start_by_hand import check_start_by_hand
 from .timestamp_sources import check_way_back, get_original_source
 
 MIGRATE_FLEET_COMMAND = PlaybookCommand("migrate.yml")
@@ -157,7 +158,8 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
 
     by_hand = _list_nodes_to_start_by_hand(service, outlook)
     # Nodes that one election does not cover must not start. And only a run can record an unknown client's end.
-    if by_hand and not (service.split_of_embedded_nodes or service.confirmed_client):
+    needs_run = service.split_of_embedded_nodes or service.confirmed_client
+    if by_hand and not needs_run and not check_start_by_hand(service, by_hand):
         return _advise_start_by_hand(service, by_hand, other)
 
     # An abort takes back the nodes that its procedure would have left held.

@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from ..bound import ABSENT, LEAP
 from ..gate.numbers import covers, is_above, is_below_final_bound
+from ..gate.restores import OLDER_STORE_CODE, check_bound_not_fallen, check_store_not_restored, find_sign_of_restore
+from ..readings import Observations
 from ..refusal import Refusal
 from ..sources import list_namespaces
 from .action_plan import ACCEPT, FAST_FORWARD, INVALIDATE, RAISE
@@ -51,13 +53,29 @@ def is_timelock_behind(service: ServiceFacts, number: int = 0) -> bool:
     return fresh > 0 and not is_above(fresh, max(number, service.store_reading.highest))
 
 
+def check_restore_is_settled(service: ServiceFacts) -> Refusal | None:
+    """Return the gate's refusal of a store that may be from a backup, for a run that takes the lock now."""
+    seen = Observations(service.readings, accept_identity=service.request.accept_identity)
+    return check_store_not_restored(service.store_reading, seen)
+
+
+def _is_start_refused(service: ServiceFacts) -> bool:
+    """Return whether a restored store keeps a node from starting. Nodes that are starting may yet settle a sign."""
+    if check_bound_not_fallen(service.store_reading):
+        return True
+    return bool(check_restore_is_settled(service)) and any(node.reading.is_down for node in service.readable_nodes)
+
+
 def is_bound_too_low(service: ServiceFacts) -> bool:
     """Return whether the store's number may be below a timestamp that embedded nodes or TimeLock have issued."""
     store, record = service.store_reading, service.record
     if service.store_state == ABSENT and service.store["empty_table"] and store.highest:
         return True
-    if count_lost_runs(service) or not service.is_bound_live:
-        return bool(count_lost_runs(service)) or has_number_of_repair(service)
+    if count_lost_runs(service) or _is_start_refused(service):
+        return True
+    if not service.is_bound_live:
+        # An invalidation keeps the bound. So a lower one is from a backup of the time before a rollback.
+        return has_number_of_repair(service) or not covers(store.number, store.recorded_bound)
     was_left_on_timelock = record.outcome and not (record.last_run_ended_embedded or record.has_unfinished_run)
     of_timelock = (service.fresh_timestamp or 0) if was_left_on_timelock else 0
     return not covers(store.number, max(store.highest, of_timelock))
@@ -87,7 +105,8 @@ def can_read_highest(service: ServiceFacts) -> bool:
 def find_safe_number(service: ServiceFacts, named: int) -> int:
     """Return a number that no timestamp exceeds. Each lost run may have been a rename or a repair, which leap too.
 
-    All that can be read may come from backups, and the service may have counted on since the store's last punch.
+    All that can be read may come from backups, and the service may have counted on since the store's last punch. A
+    lost repair may have jumped further than that, and only the operator's ``named`` number covers it: a known limit.
     """
     highest = max(service.store_reading.highest, service.fresh_timestamp or 0, named)
     history = service.store.get("punches", {})
@@ -116,18 +135,28 @@ def choose_repair(service: ServiceFacts) -> str | None:
 
 
 def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:
-    """Return a refusal if a node is down, and nothing shows that its start is above what the store has lost.
+    """Return an alarm if the bound has fallen, or if a node is down whose start may repeat what the store has lost.
 
-    Somebody may have dropped the record of an embedded service, which then serves on, or has the operator's word.
+    A held node cannot start, so it raises no alarm. The plan refuses the run that would release it.
     """
-    if not (count_lost_runs(service) and any(node.is_down and node.mode != HELD for node in service.readable_nodes)):
+    if service.store_state is None or service.is_locked_by_live_run:
         return []
+    refusal = check_restore_is_settled(service)
+    if refusal and check_bound_not_fallen(service.store_reading):
+        return [refusal]
+
+    free_nodes = [node for node in service.readable_nodes if node.mode != HELD]
+    if refusal and any(node.reading.is_down for node in free_nodes):
+        return [refusal]
+    if not count_lost_runs(service) or not any(node.is_down for node in free_nodes):
+        return []
+
+    # The gate judges only a live bound. Here the nodes are on TimeLock, or wait for the bound to be live again.
     repair = choose_repair(service)
-    may_lack_only_record = service.request.accept_identity or not all(node.is_down for node in service.readable_nodes)
-    if not ((repair == RAISE and not may_lack_only_record) or (repair == INVALIDATE and not can_read_highest(service))):
-        return []
-    found = (
-        f"The store of {service.name} is an older copy: it lacks the last {count_lost_runs(service)} run(s) that its"
-        " nodes have seen. A node that starts now may repeat timestamps."
-    )
-    return [Refusal("bound-below-record", found)]
+    if repair == RAISE:
+        # Somebody may have dropped the record of an embedded service, which then serves on, or has the operator's word.
+        is_unsafe = all(node.is_down for node in service.readable_nodes) and not service.request.accept_identity
+    else:
+        is_unsafe = repair == INVALIDATE and not can_read_highest(service)
+    sign = find_sign_of_restore(service.store_reading, service.readings)
+    return [Refusal(OLDER_STORE_CODE, f"{sign} A node that starts now may repeat timestamps.")] if is_unsafe else []

@@ -48,7 +48,7 @@ from .facts import Findings, OperatorRequest, ServiceFacts
 from .node_state import NodeState
 from .nodes import HELD
 from .procedures import migrate, new_service, rehearsal, rename, repair, restore, rollback as reverse, server_list
-from .restored_backup import refuse_start_on_older_store
+from .restored_backup import check_restore_is_settled, refuse_start_on_older_store
 from .service_plan import ServicePlan
 from .sessions import foreign_sessions as other_sessions, visibility as session_visibility
 from .siblings import check_shared_config_mounts, map_workloads_sharing_config, plan_actions_for_shared_configs
@@ -56,6 +56,7 @@ from .staying_down import list_nodes_staying_down
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
 """The prefixes of the codes that indicate a problem with the store."""
+_FALLEN_BOUND_CODES = ("bound-below-record", "bound-contradicted")
 
 
 def procedure_for(request: OperatorRequest) -> ModuleType:
@@ -75,7 +76,9 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     present, course = plan_actions_for_shared_configs(service, procedure.plan_actions)
     checks = (check_workloads, check_shared_config_mounts, check_pods_match_templates, *procedure.CHECKS)
     findings = [finding for check in checks for finding in check(present, course)]
-    findings += [*check_nodes_would_start(present, course), *refuse_start_on_older_store(service)]
+    findings += check_nodes_would_start(present, course)
+    if not any(finding.code in _FALLEN_BOUND_CODES for finding in findings if finding.is_refusal):
+        findings += refuse_start_on_older_store(service)
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
     unsound = any(isinstance(one, Refusal) and one.code.startswith(_UNSOUND) for one in [*by_inventory, *findings])
@@ -84,6 +87,8 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     refusals = _once([*by_inventory, *findings])
     # The gate refuses this after the stop. The other checks have better advice, if they see it too.
     refusals = refusals or _once([check_one_source(find_nodes_elsewhere(present, course))])
+    # And it refuses this at the lock.
+    refusals = refusals or _once([check_restore_is_settled(service)])
     if service.request.repair and service.store_state is not None and not service.required_repair_kind:
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if not finding.is_refusal]

@@ -13,12 +13,14 @@ from dataclasses import replace
 
 from ..planning.action_plan import WAS_RESTORED
 from ..refusal import Refusal
+from ..stores.record import RecordedRunState
 from .checks.migration import require_node_success_proofs
 from .coordinator import StepModuleCaller, release_service_lock
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
 from .failure.recover import decide, list_restore_results, permit_restore
 from .node_progress import prove_nodes_stopped
+from .permits import record_embedded_ending
 from .results import LockReleaseResult, RecoveryDecision, StepFailure
 from .step_input import StepInput
 
@@ -45,4 +47,9 @@ def abort_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResu
         require_node_success_proofs(context.nodes, list_restore_results(inputs))
     if context.procedure.keeps_namespace:
         return release_service_lock(caller, context, {"new_list": None})
-    return release_service_lock(caller, context, {"unfinished": False, "outcome": WAS_RESTORED})
+    end: RecordedRunState = {"unfinished": False, "outcome": WAS_RESTORED}
+    if not context.procedure.starts_embedded:
+        return release_service_lock(caller, context, end)
+    if context.accept_identity:
+        end["identity"] = inputs.plan.identity  # Otherwise the next start would need the operator's word again.
+    return record_embedded_ending(caller, inputs, end)

@@ -14,6 +14,7 @@ from ..gate.proof_rules import expire_readings, list_early_stops
 from ..gate.recording import update_sources
 from ..gate.second_service import has_unexplained_block
 from ..gate.starts import list_nodes_that_may_run
+from ..identity import Identity
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.second_service import describe_strangers
 from ..proofs import SESSIONS, Guard, stamp_now
@@ -25,6 +26,7 @@ from ..stores.record import RecordedRunState
 from .checks.migration import are_proofs_recent
 from .coordinator import read_store_sessions, update_stored_run_state
 from .node_progress import has_failed_by_itself, is_in_doubt, was_task_sent
+from .results import LockReleaseResult
 from .step_input import StepInput
 
 _HOST_IS_CONNECTED = "kvs-session-open"
@@ -63,6 +65,7 @@ def collect_observations(
         confirmed_down=[name for name in inputs.confirmed_down if name in inputs.plan.confirmed_down],
         confirmed_client=client if client in inputs.confirmed_down else None,
         accept_unproven=context.accept_unproven,
+        accept_identity=context.accept_identity,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],
         repairs=bool(context.repair_action),
@@ -105,6 +108,18 @@ def record_nodes(
     """Write the ``changes`` into the record, with what the gate makes of the run's observations."""
     observations = (seen or collect_observations(inputs)).as_data()
     return update_stored_run_state(caller, inputs.context, changes, state, observations=observations, **options)
+
+
+def record_embedded_ending(
+    caller: Caller, inputs: StepInput, changes: RecordedRunState, kvs_identity: Identity | None = None
+) -> LockReleaseResult:
+    """Write the outcome of a run that leaves the service embedded, and release the lock.
+
+    The write passes the gate, which adds the bound that the restarted nodes have taken. Any backup from before the run
+    has a lower one.
+    """
+    released = record_nodes(caller, inputs, changes, "released", kvs_identity=kvs_identity)
+    return LockReleaseResult.from_registered(released)
 
 
 def request_permits(

@@ -16,9 +16,10 @@ from ..run.operation import Result
 from ..stores.record import RecordedRunState
 from .arguments import get_seconds_served_after_stop
 from .checks.migration import require_node_success_proofs
-from .coordinator import StepModuleCaller, get_outage_seconds, prove_service_offline, release_service_lock
+from .coordinator import StepModuleCaller, get_outage_seconds, prove_service_offline
 from .failure.decision import RESTORE
 from .failure.recover import permit_restore
+from .permits import record_embedded_ending
 from .results import LockReleaseResult, RecoveryDecision
 from .rolling import require_all_restarted
 from .step_input import StepInput
@@ -59,7 +60,7 @@ def rehearsal_report(caller: StepModuleCaller, inputs: StepInput) -> LockRelease
             if rolling
             else round(get_outage_seconds(context) - _get_longest_task_seconds(inputs.tried), 1),
         }
-    return release_service_lock(caller, context, end)
+    return record_embedded_ending(caller, inputs, end)
 
 
 def _require_config_not_rewritten(nodes: Sequence[str], starts: Sequence[Result]) -> None:

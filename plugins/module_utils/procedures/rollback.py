@@ -13,7 +13,7 @@ from ..run.operation import Result
 from ..stores.record import HighestSeenTimestamps, RecordedRunState
 from .checks import rollback as checks
 from .checks.migration import are_proofs_recent, require_node_success_proofs
-from .coordinator import StepModuleCaller, poll_store_until, release_service_lock
+from .coordinator import StepModuleCaller, poll_store_until
 from .leave_namespace import get_highest_issued_timestamp, query_old_namespace, take_final_namespace_timestamp
 from .node_progress import (
     choose_nodes_to_start,
@@ -22,7 +22,7 @@ from .node_progress import (
     require_nodes_to_start,
     require_task_success_proofs,
 )
-from .permits import look_for_second_service, request_permits
+from .permits import look_for_second_service, record_embedded_ending, request_permits
 from .results import (
     BoundRaiseResult,
     BoundReactivationResult,
@@ -170,4 +170,4 @@ def reverse_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseRe
     """Finish a rollback: record its outcome and timestamps, and release the service's lock."""
     numbers: HighestSeenTimestamps = {"bound": inputs.raised.bound, "fresh": inputs.raised.given_out}
     end: RecordedRunState = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
-    return release_service_lock(caller, inputs.context, end, inputs.raised.store["identity"])
+    return record_embedded_ending(caller, inputs, end, inputs.raised.store["identity"])

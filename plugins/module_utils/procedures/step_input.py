@@ -74,6 +74,7 @@ class ServiceContext(NamedTuple):
     """The longest atlasdb_start_timeout of its nodes. The default is for a caller that gives its own context."""
     take_over: str | None = None
     accept_unproven: str | None = None
+    accept_identity: str | None = None
     repair_action: str | None = None
     """The repair that the operator has asked for with timelock_repair_action."""
     highest_issued: str | None = None

@@ -232,6 +232,8 @@ class RecordedRunState(TypedDict, total=False):
     # What a run records as it proceeds.
     numbers: HighestSeenTimestamps
     """The timestamps that runs have seen. Since 0.1.0."""
+    seen_bound: str
+    """The highest live bound that a run has read. It covers each that a run has written and read back. Since 1.2.0."""
     own_migration: bool
     """Whether a node was allowed to invalidate the store itself, and may still do so. Since 0.1.0."""
     sides: NodeTimestampSources
@@ -250,6 +252,8 @@ class RecordedRunState(TypedDict, total=False):
     """The meaning of a failed run's ``outcome`` text: ``put back`` or ``left held``. Since 0.6.0."""
     outcome_kind_of: str
     """The ``outcome`` text that ``outcome_kind`` was written with. Beside any other the kind is void. Since 0.6.0."""
+    left_closed: int
+    """The epoch of the last run that has ended with a closed store. It says nothing of a later epoch. Since 1.2.0."""
     rehearsed: RehearsalTimings | None
     """The timings of the last rehearsal that restarted every node; None once a copy has dropped them. Since 0.3.0."""
     released: PastLockHolder | None

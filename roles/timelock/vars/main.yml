@@ -91,6 +91,7 @@ timelock_settings: >-
     'take_over': timelock_take_over_run or none,
     'ignore_sessions': [timelock_ignore_sessions] | flatten | select | list,
     'accept_unproven': timelock_accept_unproven or none,
+    'accept_identity': timelock_accept_identity or none,
     'confirmed_down': timelock_confirmed_down,
     'repair_action': timelock_asked_repair or none,
     'highest_issued': timelock_highest_issued | string if timelock_is_lost else none,

@@ -47,8 +47,11 @@ _CHECKLIST = """\
 
 
 def _by_hand(beside: Beside, playbook: str, kept: str) -> str:
+    # Every line of the checklist may be true of a store whose bound is too low.
+    if playbook == REPAIR:
+        return "Never release it by hand: until the repair has finished, a node that starts may repeat timestamps."
     # The other playbooks go on without a node that is held on record, and TimeLock would still serve it.
-    if playbook not in (MIGRATE, REHEARSE, REPAIR):
+    if playbook not in (MIGRATE, REHEARSE):
         return "Never release it by hand: a run may continue without this node, and relies on it staying down."
     return f"""If no playbook can run, restore the nodes by hand, but only if you are sure of every line:
 {_CHECKLIST}
@@ -87,7 +90,16 @@ def read_marker(beside: Beside) -> HoldMarker | None:
 def is_intact(beside: Beside, marker: HoldMarker) -> bool:
     """Whether the hold is in place and unchanged."""
     current = disk.read(beside.path)
-    return current is not None and disk.sha256(current) == marker["hold_sha256"]
+    if current is None:
+        return False
+    # ``withdraw_checklist`` may have been cut short before it could note the hash of its text.
+    return disk.sha256(current) == marker["hold_sha256"] or current == _render_again(beside, marker)
+
+
+def _render_again(beside: Beside, marker: HoldMarker) -> bytes:
+    """The text that this release would write for the hold of ``marker``."""
+    run = Run(marker["service"], marker["epoch"], marker["run_id"], marker["operator"], marker["playbook"])
+    return render(beside, run, marker["since"], marker["sha256"])
 
 
 def is_original(beside: Beside, marker: HoldMarker) -> bool:
@@ -185,17 +197,33 @@ def retake(beside: Beside, marker: HoldMarker, also: str | None) -> bool:
 
     Raises Refusal hold-impossible unless the configuration is the hold, the original, or has the hash ``also``.
     """
-    current = disk.read(beside.path)
-    if current is not None and disk.sha256(current) == marker["hold_sha256"]:
+    if is_intact(beside, marker):
         return False
+    current = disk.read(beside.path)
     if current is None or disk.sha256(current) not in (marker["sha256"], also):
         raise refuse_rewritten(beside)
     require_plain(beside.path)
     keep(beside, current, disk.Ownership.of(beside.path))
-    run = Run(marker["service"], marker["epoch"], marker["run_id"], marker["operator"], marker["playbook"])
-    text = render(beside, run, marker["since"], marker["sha256"])
+    text = _render_again(beside, marker)
     if disk.sha256(text) != marker["hold_sha256"]:
         disk.write_json(beside.marker, {**marker, "hold_sha256": disk.sha256(text)})
     with disk.prepared(beside.next, text, original_ownership(beside, marker)):
         disk.move(beside.next, beside.path)
+    return True
+
+
+def withdraw_checklist(beside: Beside) -> bool:
+    """Make an intact hold that of a repair, whose file offers no release. Return whether anything changed.
+
+    The hold may be from a migration, or from an earlier release. It is intact after each of the three writes.
+    """
+    marker = require_intact(beside, read_marker(beside))
+    of_repair: HoldMarker = {**marker, "playbook": REPAIR}
+    text = _render_again(beside, of_repair)
+    if disk.sha256(text) == marker["hold_sha256"]:
+        return False
+    disk.write_json(beside.marker, of_repair)
+    with disk.prepared(beside.next, text, original_ownership(beside, marker)):
+        disk.move(beside.next, beside.path)
+    disk.write_json(beside.marker, {**of_repair, "hold_sha256": disk.sha256(text)})
     return True

@@ -9,11 +9,12 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 
 from __future__ import annotations
 
+from ...bound import ACTIVE
 from ...findings import CLOSED_STORE, build_note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ...sources import EMBEDDED
-from ..action_plan import MIGRATED, RENAMED, ROLLED_BACK, ActionPlan
+from ..action_plan import MIGRATED, REHEARSED, RENAMED, ROLLED_BACK, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..service_state import ServiceState
@@ -21,6 +22,10 @@ from .client_migration import AUTOMATED, unsuitable
 
 _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
+_OPENED_NOTE = (
+    "the store is open, although the last run left it closed. So a node that starts with a file for TimeLock would "
+    "migrate it, and corrupt data. To close it again, rehearse with timelock_rehearse_closes_store=true"
+)
 _REMOVE_BACKUP_ADVICE = (
     "The store was restored without its handover record, or the service was rolled back by hand. It can keep running "
     "embedded. To migrate it, first open the store: see 'Repair the bound by hand' in the manual."
@@ -119,9 +124,22 @@ def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findin
             f"never start a node with a file for TimeLock by hand: it corrupts data. A {who} has closed the store, "
             "but AtlasDB before 0.253.2 ignores that"
         )
+    elif _was_opened_outside_a_run(service):
+        return [build_note(_OPENED_NOTE)]
     else:
         return []
     return [build_note(found, CLOSED_STORE)]
+
+
+def _was_opened_outside_a_run(service: ServiceFacts) -> bool:
+    """Return whether the store is open, although the last run has left it closed."""
+    record, document = service.record, service.record.document
+    is_open = service.store_state == ACTIVE and not service.store.get("guarded")
+    if not is_open or record.has_unfinished_run or document.get("holder"):
+        return False
+    # Release 1.1.0 has only recorded that a rehearsal was to close the store.
+    was_closed_by_rehearsal = bool(document.get("closed")) and record.outcome == REHEARSED
+    return was_closed_by_rehearsal or document.get("left_closed") == record.epoch
 
 
 def find_unrecorded_invalidation(service: ServiceFacts) -> list[Refusal]:

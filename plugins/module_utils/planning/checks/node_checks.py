@@ -10,6 +10,7 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE
 from ...findings import DRY_RUN, MISSING_PORT, Finding, build_note
+from ...gate.starts import OLDER_STORE
 from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
@@ -22,6 +23,7 @@ from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..sessions.visibility import list_nodes_seen_with_session, list_nodes_without_session
+from ..start_by_hand import check_start_by_hand
 from ..store_snapshot import is_locked_out
 from .manual_migration import refuse_nodes_never_seen_running
 from .record_checks import check_no_other_unfinished_run
@@ -290,11 +292,13 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
         return [Refusal(UNHEALTHY_CODE, found, _DO_NOT_START_YET_ADVICE)]
     if service.split_of_embedded_nodes and not node.running:
         return [Refusal(UNHEALTHY_CODE, found, _OUTSIDE_ELECTION_ADVICE)]
-    old, do = (
-        node.mode in EMBEDDED_MODES and service.is_bound_invalidated,
-        _UNREADY_PODS_ADVICE if node.workload else do,
-    )
-    return [Refusal(UNHEALTHY_CODE, found, _KEEP_STOPPED_ADVICE if old else do)]
+    if node.mode in EMBEDDED_MODES and service.is_bound_invalidated:
+        return [Refusal(UNHEALTHY_CODE, found, _KEEP_STOPPED_ADVICE)]
+    if objection := check_start_by_hand(service, [node.name]):
+        # A node that may be on another source has a refusal of its own, which says what to do about it.
+        first = objection.do if objection.concerns == OLDER_STORE else "Fix the other refusals first."
+        return [Refusal(UNHEALTHY_CODE, f"{found} {objection.found}", f"Do not start it yet. {first}")]
+    return [Refusal(UNHEALTHY_CODE, found, _UNREADY_PODS_ADVICE if node.workload else do)]
 
 
 _SERVICE_MANAGER_ADVICE = (

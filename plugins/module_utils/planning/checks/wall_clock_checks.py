@@ -86,6 +86,18 @@ def explain_why_no_write_was_seen(service: ServiceFacts) -> str | None:
     return f"{'; '.join(reasons)}."
 
 
+def has_served_on_this_store(service: ServiceFacts, node: Node) -> bool:
+    """Return whether the store has a recent punch from after the start of the embedded ``node``.
+
+    A store that was restored under a running node has none, until the node's next punch shows what the bound lacks.
+    """
+    punch = service.store.get("punches", {}).get("nodes", {}).get(node.name)
+    if not punch or node.up_for is None:
+        return False
+    started = _get_node_clock_ms(node) - node.up_for * 1000
+    return punch["at"] >= started and _has_recent_punch(service, node)
+
+
 def _list_nodes_missing_punches(service: ServiceFacts) -> list[str]:
     """Return the names of the nodes that should have logged a timestamp (a punch) in this store by now, and did not."""
     if service.store["punches"]["unread"]:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from dataclasses import astuple
 
 import pytest
@@ -32,16 +33,40 @@ def test_a_hold_says_who_took_it_and_is_recognised_by_its_first_line_also_if_it_
 
 
 @pytest.mark.parametrize("playbook", ["migrate", "rehearse", "repair", "reverse", "rename_namespace", "server_list"])
-def test_a_hold_names_resume_and_abort_and_has_a_checklist_only_for_a_service_on_embedded_timestamps(beside, playbook):
+def test_a_hold_names_resume_and_abort_and_has_a_checklist_only_for_a_migration_or_a_rehearsal(beside, playbook):
     run = Run(*astuple(RUN)[:-1], f"{playbook}.yml")
     hold.take(beside, run, {"pids": []}, was_running=False)
     text = disk.read(beside.path)
     assert b"atlasdb.timelock.resume" in text and b"atlasdb.timelock.abort" in text
-    assert (b" mv " in text) == (playbook in ("migrate", "rehearse", "repair")) != (b"Never release" in text)
+    assert (b" mv " in text) == (playbook in ("migrate", "rehearse")) != (b"Never release" in text)
     assert b"status" not in text, "it needs a playbook"
     disk.move(hold.read_marker(beside)["kept"], beside.path)
     assert hold.retake(beside, hold.read_marker(beside), None)
     assert disk.read(beside.path) == text
+
+
+@pytest.mark.parametrize("writes_before_death", [0, 1, 2, 3])
+def test_a_repair_withdraws_the_checklist_of_an_earlier_hold_which_stays_intact_wherever_it_dies(
+    beside, monkeypatch, writes_before_death
+):
+    hold.take(beside, RUN, {"pids": []}, was_running=False)
+    replace, written = os.replace, []
+
+    def replace_until_death(source, target):
+        if len(written) == writes_before_death:
+            raise KeyboardInterrupt
+        written.append(replace(source, target))
+
+    with monkeypatch.context() as patch, suppress(KeyboardInterrupt):
+        patch.setattr(os, "replace", replace_until_death)
+        hold.withdraw_checklist(beside)
+    assert len(written) == writes_before_death
+    assert hold.is_intact(beside, hold.read_marker(beside))
+
+    hold.withdraw_checklist(beside)
+    assert b"Never release" in disk.read(beside.path) and b" mv " not in disk.read(beside.path)
+    assert hold.read_marker(beside)["hold_sha256"] == disk.sha256(disk.read(beside.path))
+    assert not hold.withdraw_checklist(beside)
 
 
 def test_a_link_that_has_come_in_the_place_of_a_hold_is_not_replaced(beside):
