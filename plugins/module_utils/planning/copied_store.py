@@ -15,6 +15,7 @@ from typing import Any, cast
 
 from ..findings import Finding, FindingData, build_accepted_risk_note, build_note
 from ..identity import describe_original
+from ..node.files.switching import REVERSED, SWITCHED
 from ..refusal import Refusal
 from ..run.journal import CHANGED, EFFECTS
 from ..stores.cassandra.row import RECORD_KEYSPACE, quoted
@@ -50,32 +51,62 @@ def has_foreign_record(service: ServiceFacts) -> bool:
     is_elsewhere = bool(document.get("servers")) and (has_other_namespace or not service.uses_recorded_timelock_cluster)
     machines = {voter["machine"] for voter in service.store_reading.entry.get("voters", {}).values()}
     is_elsewhere &= not any(node.machine and node.machine in machines for node in service.nodes)
-    return _has_only_new_nodes(service) and (document["service"] != service.name or is_elsewhere)
+    return has_only_new_nodes(service) and (document["service"] != service.name or is_elsewhere)
+
+
+def may_have_record_of_original(service: ServiceFacts) -> bool:
+    """Return whether the record may be another installation's, so that its namespace is not known to be this one's.
+
+    Unlike for has_foreign_record, a node's name or file is no proof: a copy may have those of its original.
+    """
+    if service.request.accept_identity or not _has_recorded_run(service):
+        return False
+    if any(_has_obeyed_last_run(service, node) or _was_moved_by_other_run(service, node) for node in service.nodes):
+        return False
+    is_other_store = describe_original(service.record.document["identity"], service.store["identity"]) is not None
+    return is_other_store or has_foreign_record(service)
+
+
+def _has_obeyed_last_run(service: ServiceFacts, node: Node) -> bool:
+    last_run = service.record.document.get("holder") or service.record.document.get("released")
+    obeyed = node.probe.get("epoch")
+    return bool(last_run and obeyed and obeyed.get("run_id") == last_run["run_id"])
+
+
+def _may_have_missed_last_run(service: ServiceFacts, node: Node) -> bool:
+    """The record names no run of another epoch. But a node that its run has stopped cannot be at an earlier one."""
+    document = service.record.document
+    effects = [(entry["node"], entry["effect"], entry["came"]) for entry in document.get("journal") or ()]
+    was_stopped = not document.get("holder") and (node.name, EFFECTS["node_offline"], CHANGED) in effects
+    return 0 < node.obeyed_epoch < service.record.epoch and not was_stopped
+
+
+def _was_moved_by_other_run(service: ServiceFacts, node: Node) -> bool:
+    """Return whether a run before or after the last on record has moved a recorded node to or from TimeLock."""
+    if node.name not in service.record.document["nodes"] or node.switched.get("how") not in (SWITCHED, REVERSED):
+        return False
+    return node.obeyed_epoch > service.record.epoch or _may_have_missed_last_run(service, node)
 
 
 def _has_recorded_run(service: ServiceFacts) -> bool:
     return service.store_state is not None and {"identity", "service", "nodes"} <= set(service.record.document)
 
 
-def _has_only_new_nodes(service: ServiceFacts) -> bool:
-    return {*service.node_names, *service.absent}.isdisjoint(service.record.document["nodes"])
+def has_only_new_nodes(service: ServiceFacts) -> bool:
+    """Return whether the last recorded run had none of the inventory's nodes."""
+    return {*service.node_names, *service.absent}.isdisjoint(service.record.document.get("nodes", ()))
 
 
 def _is_on_record(service: ServiceFacts, node: Node) -> bool:
     """Return whether a node may belong to the installation of the record. Its name alone does not show that."""
     record, document = service.record, service.record.document
-    last_run, obeyed = document.get("holder") or document.get("released"), node.probe.get("epoch")
-    if last_run and obeyed and obeyed.get("run_id") == last_run["run_id"]:
+    if _has_obeyed_last_run(service, node):
         return True
     if node.own_mode == TIMELOCK and node.namespace in record.namespaces:
         in_its_file = timelock["servers"] if (timelock := node.config["timelock"]) else []
         if service.uses_recorded_timelock_cluster or in_common(document.get("servers") or [], in_its_file):
             return True
-    # The record names no run of another epoch. But a node that its run has stopped cannot be at an earlier one.
-    effects = [(entry["node"], entry["effect"], entry["came"]) for entry in document.get("journal") or ()]
-    was_stopped = not document.get("holder") and (node.name, EFFECTS["node_offline"], CHANGED) in effects
-    may_lag = 0 < node.obeyed_epoch < record.epoch and not was_stopped
-    is_unknown = not node.config or may_lag or node.obeyed_epoch > record.epoch
+    is_unknown = not node.config or _may_have_missed_last_run(service, node) or node.obeyed_epoch > record.epoch
     return is_unknown and node.name in document["nodes"] and document["service"] == service.name
 
 
@@ -152,7 +183,7 @@ def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
     if _has_recorded_run(service):
         if original := describe_original(document["identity"], service.store["identity"]):
             found = f"the database was restored or moved: the last run, for {document['service']}, used {original}"
-        elif _has_only_new_nodes(service) and not any(_is_on_record(service, node) for node in service.nodes):
+        elif has_only_new_nodes(service) and not any(_is_on_record(service, node) for node in service.nodes):
             found = "the last recorded run had none of the inventory's nodes"
         else:
             return []

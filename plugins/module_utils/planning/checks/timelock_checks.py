@@ -20,7 +20,9 @@ from ...sources import EMBEDDED
 from ...stores.record import JournalEntrySummary, RunLockHolder
 from ...timelock.servers import in_common
 from ..action_plan import RENAME, ActionPlan
+from ..copied_store import may_have_record_of_original
 from ..facts import ServiceFacts
+from ..namespace_owner import is_namespace_on_own_record, is_on_own_namespace, refuse_namespace_of_another
 from ..nodes import HELD, TIMELOCK, FleetNode, Node
 from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot, StoreSnapshots
@@ -142,8 +144,11 @@ def check_timelock_ready(service: ServiceFacts, _action_plan: ActionPlan) -> lis
     refusal = check_timelock_ahead_of_store(service)
     if refusal:
         return [refusal]
-    own = service.record.document.get("namespace") == namespace and service.uses_recorded_timelock_cluster
+    own = is_namespace_on_own_record(service)
     used_already = service.all_configs_use_timelock and not service.record.has_unfinished_run
+    if listed and may_have_record_of_original(service) and not is_on_own_namespace(service):
+        # Nodes that serve on it have it already, and no refusal takes it from them.
+        return [] if used_already and not service.is_down else [refuse_namespace_of_another(service)]
     if listed and not (own or used_already or service.request.adopt_namespace):
         found = f"TimeLock already has the namespace {namespace}, {_explain_foreign_namespace(service)}."
         return [Refusal("timelock-namespace-used", found)]

@@ -34,7 +34,9 @@ from ..checks import configuration_checks, election_checks, record_checks, secon
 from ..checks.closed_store import find_unrecorded_invalidation
 from ..checks.manual_migration import CONFIRM_ADVICE, refuse_nodes_never_seen_running
 from ..checks.timestamp_source_checks import RESTART_ADVICE
+from ..copied_store import may_have_record_of_original
 from ..facts import Findings, ServiceFacts
+from ..namespace_owner import has_left_namespace_before, is_on_own_namespace, refuse_namespace_of_another
 from ..service_plan import ServicePlan
 from ..sessions.visibility import check_sessions_visible, list_nodes_seen_with_session
 from ..store_snapshot import is_locked_out
@@ -150,6 +152,17 @@ def _check_running_nodes(service: ServiceFacts) -> Findings:
     return [service.request.refuse_unless_accepted(blind)] if service.store["view"]["kind"] == NODES else []
 
 
+def _check_namespace_is_own(service: ServiceFacts) -> Findings:
+    """Refuse to move or to record a namespace that may be another installation's."""
+    action = service.request.repair_action
+    if action in (RAISE, OPEN) or service.namespace not in service.timelock.namespaces or is_on_own_namespace(service):
+        return []
+    # A fast-forward records no namespace. And the original's would be above every timestamp in a copy of its store.
+    if action == FAST_FORWARD and backup.is_timelock_behind(service) and not may_have_record_of_original(service):
+        return []
+    return [refuse_namespace_of_another(service)]
+
+
 def _check_nodes_on_record(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     source = EMBEDDED if backup.is_embedded(service) else format_timelock_source(service.namespace)
     sources = service.foresee_stop(action_plan.stop)
@@ -176,7 +189,9 @@ def check_repair(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
         return [*unread]
     if action_plan.todo == LEFT_ALONE:
         return [build_note(f"nothing that the run has read shows a need to {REPAIRS[action]}")]
-    findings = [] if action == FAST_FORWARD else _check_nodes_on_record(service, action_plan)
+    findings = _check_namespace_is_own(service)
+    if action != FAST_FORWARD:
+        findings += _check_nodes_on_record(service, action_plan)
     if not backup.count_lost_runs(service):
         findings += configuration_checks.check_namespace_matches_record(service, action_plan)
     if action != OPEN:
@@ -186,14 +201,27 @@ def check_repair(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     return [*findings, build_note(f"the repair is to {REPAIRS[action]}{above}")]
 
 
+def _claim_namespace(service: ServiceFacts) -> RecordedRunState:
+    """Return what a repair records of the namespace, if it makes the record this installation's."""
+    claim: RecordedRunState = {"namespace": str(service.namespace), "servers": list(service.request.servers)}
+    if service.request.repair_action != RAISE:
+        return claim  # The nodes are on it, and _check_namespace_is_own has passed.
+    if service.fresh_timestamp and has_left_namespace_before(service):
+        return claim
+    if may_have_record_of_original(service):
+        return {"namespace": "", "servers": [], "renamed_from": None, "rename_to": None}
+    return {}
+
+
 def _build_intent(service: ServiceFacts, plan: ServicePlan) -> RecordedRunState:
     """Return what the repair records with its lock. If it dies, no later run starts a node below its number."""
     action = service.request.repair_action
     intent: RecordedRunState = {} if action == OPEN else {"numbers": {"repair": str(_choose_number(service))}}
     if action in (OPEN, FAST_FORWARD):
         return intent
-    if action != RAISE or service.fresh_timestamp:
-        intent.update({"namespace": str(service.namespace), "servers": list(service.request.servers)})
+    intent.update(_claim_namespace(service))
+    if skipped := service.record.skipped_ranges:
+        intent["skipped"] = skipped  # That of the last rollback is known only by its outcome, which this replaces.
     if action == RAISE:  # Both resume and abort then restore the nodes, as after any run that has only stopped them.
         intent["closed"] = service.store_reading.is_closed
     return {

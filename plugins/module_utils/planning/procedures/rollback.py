@@ -30,6 +30,7 @@ from ..checks import (
 from ..checks.first_start import has_served_on_timelock
 from ..checks.timelock_checks import find_proven_highest_timestamp
 from ..facts import Findings, ServiceFacts
+from ..namespace_owner import has_left_namespace_before, refuse_namespace_of_another
 from ..nodes import HELD, TIMELOCK, Node
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
@@ -266,6 +267,8 @@ def _can_tell(service: ServiceFacts) -> list:
     if namespace not in service.timelock.namespaces:
         found = f"TimeLock has no namespace {namespace}, so the service's highest timestamp is unknown."
         return [Refusal("reverse-timelock-lost", found)]
+    if _would_claim_namespace_of_another(service):
+        return [refuse_namespace_of_another(service)]
     named, fresh = service.recorded_highest_issued, service.fresh_timestamp
     is_settled = service.is_bound_live or service.record.document.get("highest_proved")
     if named and fresh is not None and not is_above(fresh, int(named)) and not is_settled:
@@ -275,6 +278,16 @@ def _can_tell(service: ServiceFacts) -> list:
     if wrong and wrong.code == "timelock-behind-backup":
         return [Refusal("reverse-timelock-lost", wrong.found)]
     return [wrong] if wrong else []
+
+
+def _would_claim_namespace_of_another(service: ServiceFacts) -> bool:
+    """Return whether only the invalidated store links the nodes to their namespace, as in a copy of a migrated one.
+
+    A rollback records the namespace that it leaves as the service's own.
+    """
+    if service.record.has_unfinished_run or service.absent:
+        return False
+    return len(service.embedded_node_names) == len(service.nodes) and not has_left_namespace_before(service)
 
 
 def _lost(service: ServiceFacts) -> list:

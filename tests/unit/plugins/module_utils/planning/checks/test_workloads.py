@@ -195,6 +195,6 @@ def test_a_hold_that_the_store_knows_nothing_of_is_released_only_on_the_operator
 def test_several_replicas_never_get_a_file_without_a_leader_block_back(replicas, codes):
     plan = take("abort", held("embedded", replicas=replicas), fleets.record(nodes=["orders-1"]))
     assert fleets.codes(plan) == codes
-    old_file_is_back = workload("embedded", replicas=replicas)
+    old_file_is_back = {**workload("embedded", replicas=replicas), "adopt_namespace": True}
     old_file_is_back["look"]["config"]["shared"]["mode"] = "embedded"
     assert refusals(old_file_is_back, fleets.invalidated(), direction="reverse") == codes
