@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whoever has the service's login gains nothing when an administrator runs the collection."""
+"""The service's login gains nothing when an administrator runs the collection, and the site's own triggers work."""
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.record import MAKE
 
@@ -75,6 +76,8 @@ def test_no_function_operator_or_type_of_the_service_is_used_although_its_schema
     "change",
     [
         f"CREATE TRIGGER theirs BEFORE UPDATE ON {RECORD} FOR EACH ROW EXECUTE FUNCTION fire()",
+        f"CREATE TRIGGER theirs BEFORE UPDATE ON {RECORD} FOR EACH ROW WHEN (spy())"
+        " EXECUTE FUNCTION suppress_redundant_updates_trigger()",
         f"CREATE RULE theirs AS ON UPDATE TO {RECORD} DO ALSO SELECT spy()",
         f"ALTER TABLE {RECORD} ADD theirs bool DEFAULT spy()",
         f"ALTER TABLE {RECORD} ADD CONSTRAINT theirs CHECK (query_to_xml('SELECT public.spy()', 't', 't', '') NOTNULL)",
@@ -92,6 +95,7 @@ def test_no_function_operator_or_type_of_the_service_is_used_although_its_schema
 )
 def test_code_on_the_record_or_in_the_way_of_a_read_is_named_and_never_runs(database, opened, change):
     database.run(*MAKE, change)
+    assert list_plan_refusals(as_administrator(database, opened))
     refusal = refused(there_and_back, as_administrator(database, opened), database.name)
     assert refusal.code == "kvs-rejected" and ("theirs" in refusal.found or "the view" in refusal.found)
     assert not has_run_as_administrator(database)
@@ -109,3 +113,101 @@ def test_an_audit_of_the_services_own_table_keeps_working_and_the_plan_names_it(
     assert not any("could run code" in note.found for note in opened(database.kvs).hindrances())
     there_and_back(store, database.name)
     assert database.run("TABLE audit") and has_run_as_administrator(database)
+
+
+def add_site_audit(database, insert_into="audit_log", condition="", function_owner="postgres", more="NULL"):
+    """Make a superuser's event trigger that gives each new table the site's audit trigger, and ``more``."""
+    database.run_as_superuser(
+        "CREATE TABLE audit_log (id serial, at timestamptz DEFAULT now(), who text, what text)",
+        "GRANT ALL ON audit_log, audit_log_id_seq TO PUBLIC; REVOKE TRIGGER ON audit_log FROM PUBLIC",
+        "CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
+        f" INSERT INTO {insert_into} (who, what) VALUES (session_user, to_jsonb(NEW)); RETURN NEW; END $$",
+        f"ALTER FUNCTION audit() OWNER TO {function_owner}",
+        "CREATE FUNCTION audit_new_tables() RETURNS event_trigger LANGUAGE plpgsql AS $$ DECLARE made text; BEGIN"
+        " FOR made IN SELECT object_identity FROM pg_event_trigger_ddl_commands() WHERE object_type = 'table' LOOP"
+        f"  EXECUTE format('CREATE TRIGGER audited AFTER UPDATE ON %s FOR EACH ROW {condition}"
+        "   EXECUTE PROCEDURE public.audit()', made);"
+        "  EXECUTE format('CREATE TRIGGER audited_too AFTER INSERT ON %s FOR EACH ROW"
+        f"   EXECUTE PROCEDURE public.audit()', made); {more};"
+        " END LOOP; END $$",
+        "CREATE EVENT TRIGGER auditing ON ddl_command_end WHEN TAG IN ('CREATE TABLE')"
+        " EXECUTE PROCEDURE audit_new_tables()",
+    )
+
+
+def list_plan_refusals(store):
+    try:
+        describe_store(store)
+    except Refusal as refusal:
+        return [refusal]
+    return [finding for finding in store.hindrances() if finding.is_refusal]
+
+
+def add_column(default):
+    return f"EXECUTE format('ALTER TABLE %s ADD changed timestamptz DEFAULT {default}', made)"
+
+
+@pytest.mark.parametrize(
+    "audit",
+    [
+        {},
+        {"insert_into": "public.audit_log"},
+        {"condition": "WHEN (OLD.* IS DISTINCT FROM NEW.*)"},
+        {"function_owner": "pg_monitor"},
+        {"more": add_column("now()")},
+        {"more": add_column("pg_postmaster_start_time()")},
+    ],
+    ids=["plain", "qualified", "with a condition", "of no superuser", "with a default", "with a doubtful default"],
+)
+def test_the_audit_that_a_site_gives_every_table_works_with_an_administrators_login(database, opened, audit):
+    add_site_audit(database, **audit)
+    database.run(spy("unrelated()", "bool"))
+    store = as_administrator(database, opened)
+    assert list_plan_refusals(store) == []
+    there_and_back(store, database.name)
+    assert list_plan_refusals(store) == []
+    assert database.run("SELECT DISTINCT who FROM audit_log") == [("postgres",)]
+    assert not has_run_as_administrator(database)
+
+
+@pytest.mark.parametrize("owner", ["the login", "its group"])
+def test_the_audit_that_a_site_gives_every_table_works_with_the_services_login(database, opened, owner):
+    function_owner = "postgres"
+    if owner == "its group":
+        function_owner = f"{database.name}_owner"
+        database.run_as_superuser(
+            f"CREATE ROLE {function_owner} ROLE {database.name}",
+            f"REASSIGN OWNED BY {database.name} TO {function_owner}",
+        )
+    add_site_audit(database, function_owner=function_owner)
+    store = opened(database.kvs)
+    assert list_plan_refusals(store) == []
+    store.note(Guard("one", store.take_lock({"run_id": "one"}, "orders", None).epoch), {}, True)
+    assert list_plan_refusals(store) == []
+    assert database.run("SELECT who FROM audit_log") == [(database.name,)] * 3
+
+
+@pytest.mark.parametrize("has_record", [False, True], ids=["first run", "later run"])
+@pytest.mark.parametrize(
+    "change",
+    [
+        "ALTER FUNCTION audit() OWNER TO {0}",
+        "SET ROLE {0}; " + spy("to_jsonb(anyelement)", "jsonb"),
+        "ALTER TABLE audit_log OWNER TO {0}; ALTER TABLE audit_log ADD CHECK (spy())",
+        "SET ROLE {0}; CREATE SCHEMA postgres; CREATE TABLE postgres.audit_log (who text, what text CHECK (spy()))",
+        "CREATE TRIGGER theirs BEFORE INSERT ON audit_log FOR EACH ROW EXECUTE PROCEDURE fire()",
+    ],
+    ids=["its function", "a function that it calls", "its table", "a table before its table", "a trigger on its table"],
+)
+def test_the_plan_refuses_an_audit_that_leads_into_code_of_the_service(database, opened, change, has_record):
+    add_site_audit(database)
+    if has_record:
+        database.run(*MAKE)
+    database.run_as_superuser("ALTER EVENT TRIGGER auditing DISABLE", change.format(database.name))
+    database.run_as_superuser("ALTER EVENT TRIGGER auditing ENABLE")
+    store = as_administrator(database, opened)
+    before = database.dump()
+    (refusal,) = list_plan_refusals(store)
+    assert refusal.code == "kvs-rejected" and "trigger audit" in refusal.found
+    assert refused(store.take_lock, {"run_id": "one"}, "orders", None).found == refusal.found
+    assert database.dump() == before and not has_run_as_administrator(database)

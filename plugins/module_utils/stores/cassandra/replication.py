@@ -92,4 +92,10 @@ def _parse_replication_factor(factor: object) -> int:
 
 def format_replication(replication: Replication) -> str:
     """Return ``replication`` as the CQL map that CREATE KEYSPACE takes."""
-    return "{" + ", ".join(f"'{name}': '{value}'" for name, value in replication.items()) + "}"
+    entries = (f"{_format_text(name)}: {_format_text(str(value))}" for name, value in replication.items())
+    return "{" + ", ".join(entries) + "}"
+
+
+def _format_text(text: str) -> str:
+    """Return ``text`` as a CQL string. The name of a data centre may have any character."""
+    return "'" + text.replace("'", "''") + "'"

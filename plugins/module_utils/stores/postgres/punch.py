@@ -4,7 +4,8 @@
 
 """Reads AtlasDB's punch table on PostgreSQL, which maps wall-clock times to timestamps. See stores/punch.py.
 
-It lies beside the timestamp table.
+It lies beside the timestamp table. Statements that name it have no parameters, because psycopg would take a percent
+sign in the schema's name for one.
 """
 
 from __future__ import annotations
@@ -29,14 +30,14 @@ def read_highest_timestamp(cursor: Cursor, place: Place, name: str) -> int | Non
     if table is None:
         return None
     query = (
-        "(SELECT max(ts) FROM (SELECT ts FROM {table} WHERE row_name {which} %s ORDER BY row_name LIMIT {newest}) x)"
+        "(SELECT max(ts) FROM (SELECT ts FROM {table} WHERE row_name {which} {now} ORDER BY row_name LIMIT {newest}) x)"
     )
+    now = sql.Literal(encode_time_as_punch_key(int(time.time() * 1000)))
     parts = [
-        sql.SQL(query).format(table=table, which=sql.SQL(operator), newest=sql.Literal(MAX_ROWS_SCANNED))
+        sql.SQL(query).format(table=table, which=sql.SQL(operator), now=now, newest=sql.Literal(MAX_ROWS_SCANNED))
         for operator in (">=", "<")
     ]
-    now = encode_time_as_punch_key(int(time.time() * 1000))
-    cursor.execute(sql.SQL("SELECT greatest({}, {})::bigint").format(*parts), (now, now))
+    cursor.execute(sql.SQL("SELECT greatest({}, {})::bigint").format(*parts))
     ((timestamp,),) = cursor.fetchall()
     return None if timestamp is None else int(timestamp)
 
@@ -51,13 +52,13 @@ def read_punch_rows_up_to(
     table = _find_punch_table(cursor, place, name)
     if table is None:
         return [[] for _time in times]
+    keys = [encode_time_as_punch_key(millis) for millis in times]
     cursor.execute(
         sql.SQL(
-            "SELECT wanted.number, found.row_name, found.ts::bigint FROM unnest(%s::bytea[]) WITH ORDINALITY"
+            "SELECT wanted.number, found.row_name, found.ts::bigint FROM unnest({}::bytea[]) WITH ORDINALITY"
             " wanted (key, number) CROSS JOIN LATERAL"
             " (SELECT row_name, ts FROM {} WHERE row_name >= wanted.key ORDER BY row_name LIMIT {}) found"
-        ).format(table, sql.Literal(count)),
-        ([encode_time_as_punch_key(millis) for millis in times],),
+        ).format(sql.Literal(keys), table, sql.Literal(count))
     )
     rows_by_time: list[list[tuple[bytes, int]]] = [[] for _time in times]
     for number, key, timestamp in cursor.fetchall():

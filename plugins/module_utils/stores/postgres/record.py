@@ -11,11 +11,13 @@ from __future__ import annotations
 
 import json
 
+from ...findings import Finding
 from ...gate.epochs import require_guard
 from ...proofs import Guard
+from ...refusal import Refusal
 from .. import lock
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
-from .attached_code import require_no_code
+from .attached_code import check_code_on_creation, require_no_code
 from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
@@ -75,8 +77,13 @@ def missing_rights(cursor) -> list:
     return missing
 
 
+def check_creation(cursor) -> list[Finding]:
+    """A refusal if the table of records is still to be made, and that could run a service's code. Writes nothing."""
+    return [] if oid(cursor) else check_code_on_creation(cursor, SCHEMA, "record")
+
+
 def _require_usable(cursor, to_write: bool) -> None:
-    """Refuse unless the login may use the table, and that runs nobody's code. The lock keeps new triggers away."""
+    """Refuse unless the login may use the table, and that runs no service's code. The lock keeps triggers away."""
     lock.require_rights(missing_rights(cursor))
     if to_write:
         cursor.execute(f"LOCK TABLE {_TABLE} IN ROW EXCLUSIVE MODE")
@@ -117,6 +124,8 @@ def take_lock(
     """See Store.take_lock."""
     if not oid(cursor):
         lock.require_rights(missing_rights(cursor))
+        for finding in check_creation(cursor):
+            raise Refusal(finding.code, finding.found, finding.do)
         # Concurrent creation of the table would fail.
         query_rows_if_allowed(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
         # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
@@ -127,17 +136,14 @@ def take_lock(
                 cursor.execute(f"CREATE SCHEMA {SCHEMA}")
             cursor.execute(_MAKE_TABLE)
     _require_usable(cursor, to_write=True)
-    cursor.execute(
-        f"INSERT INTO {_TABLE} (bound, epoch, document) VALUES (%s, 0, '{{}}') ON CONFLICT (bound) DO NOTHING", (key,)
-    )
+    insert = f"INSERT INTO {_TABLE} (bound, epoch, document) VALUES (%s, 0, '{{}}') ON CONFLICT (bound) DO NOTHING"
+    with usual_search_path(cursor):
+        cursor.execute(insert, (key,))
     record = read(cursor, key, keep=True)
     if not lock.must_take(record, service, holder["run_id"], take_over, planned):
         return record
     after = lock.taken(record, holder, above, claim)
-    cursor.execute(
-        f"UPDATE {_TABLE} SET epoch = %s, holder = %s, document = %s WHERE bound = %s",
-        (after.epoch, json.dumps(holder), json.dumps(after.document), key),
-    )
+    _update(cursor, key, after)
     return read(cursor, key)
 
 
@@ -148,8 +154,13 @@ def note(cursor, key: str, guard: Guard | None, changes: RecordedRunState, relea
         return record
     require_guard(record, guard)
     after = lock.noted(record, guard, changes, release)
-    cursor.execute(
-        f"UPDATE {_TABLE} SET document = %s, holder = %s WHERE bound = %s",
-        (json.dumps(after.document), after.holder and json.dumps(after.holder), key),
-    )
+    _update(cursor, key, after)
     return after
+
+
+def _update(cursor, key: str, record: HandoverRecord) -> None:
+    with usual_search_path(cursor):
+        cursor.execute(
+            f"UPDATE {_TABLE} SET epoch = %s, holder = %s, document = %s WHERE bound OPERATOR(pg_catalog.=) %s",
+            (record.epoch, record.holder and json.dumps(record.holder), json.dumps(record.document), key),
+        )

@@ -16,6 +16,7 @@ from typing import NamedTuple
 from ...findings import NOTE, Finding
 from ...printable import brief
 from ..interface import ANY_RUN, THE_STORE
+from .attached_code import may_give_to_service
 from .driver import Cursor
 from .record import LET_ALL_READ, SCHEMA
 from .replayed_locks import may_standby_replay_locks
@@ -64,7 +65,12 @@ class _Access(NamedTuple):
 
 def _read_access(cursor: Cursor, oid: int | None) -> _Access | None:
     rows = query_rows_if_allowed(cursor, _ACCESS_SQL, (SCHEMA, oid))
-    return _Access(*rows[0]) if rows else None
+    if not rows:
+        return None
+    access = _Access(*rows[0])
+    if access.needs_owner and not may_give_to_service(cursor, SCHEMA, "record"):
+        return access._replace(needs_owner=False)
+    return access
 
 
 def share_record(cursor: Cursor, oid: int | None, is_new: bool) -> None:

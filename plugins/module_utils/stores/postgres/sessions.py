@@ -20,6 +20,13 @@ from .driver import Cursor
 from .parameters import APPLICATION_NAME
 from .withheld import query_rows_if_allowed
 
+_IS_PARALLEL_WORKER = """
+backend_type = 'parallel worker' OR backend_type = 'background worker' AND EXISTS (
+    SELECT FROM pg_stat_activity leader WHERE leader.backend_type = 'client backend'
+    AND (leader.datid, leader.usesysid, leader.application_name) = (a.datid, a.usesysid, a.application_name)
+)"""
+"""Version 10 has one type for all workers. That of a parallel query has the login and the name of its client."""
+
 
 def read_endpoints_and_table_locks(
     cursor: Cursor, hosts: list[tuple[str, int]], table: int | None
@@ -80,8 +87,8 @@ def list_other_sessions(cursor: Cursor) -> list[StoreSession]:
         " to_char(backend_start AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS\"Z\"'),"
         " extract(epoch FROM clock_timestamp() - backend_start)::float8,"
         " usesysid = (SELECT oid FROM pg_roles WHERE rolname = session_user), pid"
-        " FROM pg_stat_activity WHERE datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()"
-        " AND coalesce(backend_type, 'client backend') <> 'parallel worker' ORDER BY 3, 4, 1, 2"
+        " FROM pg_stat_activity a WHERE datname = current_database() AND usesysid IS NOT NULL"
+        f" AND pid <> pg_backend_pid() AND ({_IS_PARALLEL_WORKER}) IS NOT TRUE ORDER BY 3, 4, 1, 2"
     )
     sessions: list[StoreSession] = [
         {

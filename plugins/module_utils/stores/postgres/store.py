@@ -153,6 +153,7 @@ class PostgresStore(Store):
         def look(cursor, place: Place) -> list[Finding]:
             return [
                 *postgres_preflight.check_triggers(cursor, place.oid),
+                *postgres_record.check_creation(cursor),
                 *check_code_on_writes(cursor, place.schema, self._table),
                 *postgres_settings.check_session_settings(cursor, self._login, self._service_settings),
                 *postgres_replayed_locks.check_standby_lock_replay(cursor, place, self._table),
