@@ -397,7 +397,9 @@ def expected_times(services: dict, batches: Waves, folder: str, hostvars: Mappin
         for name, probe in probes.items()
     }
     reports, moment = earlier_reports(folder), datetime.fromisoformat(now())
-    return time_estimates.estimate_durations(services, batches, reports, restarts, moment, together, workloads)
+    moving = (plan for plan in plans.values() if plan.procedure.changes_timestamp_source)
+    steady = max((read_option(seen[plan.coordinator], "timelock_steady_seconds") for plan in moving), default=0)
+    return time_estimates.estimate_durations(services, batches, reports, restarts, moment, together, workloads, steady)
 
 
 def failed_services(facts, services, lost, wave=()):

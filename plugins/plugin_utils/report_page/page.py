@@ -60,7 +60,7 @@ def page(report: dict) -> str:
         report=report,
         services=services,
         began=min((step["began"] for step in taken), default=None),
-        took=_took(taken, report["expected"]),
+        took=_took(taken, report["ended"], report["expected"]),
         headline=_headline([service["end"] for service in services], report["playbook"]),
         was_interrupted=any(interrupted),
         has_cause=not (interrupted and all(interrupted)),
@@ -74,10 +74,14 @@ def _add_paths_to_text(value: object) -> object:
     return add_manual_paths(str(value)) if is_plain_text else value
 
 
-def _took(taken: list, expected: dict | None) -> str | None:
-    if not taken or not expected:
+def _took(taken: list, ended: str, expected: dict | None) -> str | None:
+    """The time from the first step to the end of the run, and the part of it that the plan has estimated."""
+    if not taken:
         return None
-    return f"{format_duration(get_elapsed_seconds(taken))} (expected {format_duration(expected['run_seconds'])})"
+    began = min(datetime.fromisoformat(step["began"]) for step in taken)
+    whole = format_duration((datetime.fromisoformat(ended) - began).total_seconds())
+    took = f"{whole}, of which the steps {format_duration(get_elapsed_seconds(taken))}"
+    return f"{took} (expected {format_duration(expected['run_seconds'])})" if expected else took
 
 
 def _headline(ends: list, playbook: str) -> str:

@@ -26,9 +26,10 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         before = services.look()
         plan = services.play("plan.yml")
         assert plan.ok, plan.tail
-        command = f"ansible-playbook -i {services.inventory} playbooks/migrate.yml"
-        purpose, printed = plan.said("Show the plan")[-2:]
-        assert (purpose, without_variables(printed)) == ("To migrate, type:", command)
+        call = f"ansible-playbook -i {services.inventory} playbooks"
+        assert [without_variables(line) for line in plan.said("Show the plan")[-4:]] == [
+            "To rehearse first, type:", f"{call}/rehearse.yml", "Then, to migrate, type:", f"{call}/migrate.yml",
+        ]  # fmt: skip
         assert services.look() == before
         services.load()
 

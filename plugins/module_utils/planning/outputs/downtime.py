@@ -27,6 +27,7 @@ def describe_downtime(before: ServicePlan, end: Mapping[str, Any], now: ServiceP
     if end["outage_seconds"] is not None:
         text = f"outage {end['outage_seconds']:.1f} s"
         text += "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
+        text += _describe_estimate_from_rehearsal(before, now)
         text += " plus the downtime before this run" if before.down and not before.resuming else ""
         return text if end["window_seconds"] is None else f"{text}, window {end['window_seconds']:.1f} s"
     if not times:
@@ -42,6 +43,19 @@ def describe_downtime(before: ServicePlan, end: Mapping[str, Any], now: ServiceP
         return _describe_ongoing_outage(stops, now)
     longest = max(timing["seconds"] or 0 for timing in times.values())
     return f"no node down for more than {math.ceil(longest)} s" if longest else None
+
+
+def _describe_estimate_from_rehearsal(before: ServicePlan, now: ServicePlan | None) -> str:
+    """Return the outage that later plans will expect, if this run was the rehearsal that has recorded it."""
+    if now is None or not now.rehearsed or now.rehearsed == before.rehearsed:
+        return ""
+    outage = now.rehearsed["outage_seconds"]
+    return "" if outage is None else f" ({describe_rehearsed_outage(outage)})"
+
+
+def describe_rehearsed_outage(seconds: float) -> str:
+    """Return the outage that a rehearsal has recorded, with the reason why it is not the rehearsal's own."""
+    return f"expect an outage of {seconds} s in a migration, which does not test the hold"
 
 
 def _describe_ongoing_outage(stops: Mapping[str, str], now: ServicePlan | None) -> str:

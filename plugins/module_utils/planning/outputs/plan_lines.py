@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
-from ...playbook_command import PlaybookCommand
+from ...playbook_command import Limit, PlaybookCommand
 from ...printable import printable
 from ..action_plan import MIGRATE, REFUSED, RUN_ACTIONS
 from ..grouping import group_by_key
@@ -79,8 +79,7 @@ def format_plan_lines(
             " a store's validate_certs, is off). The run trusts any server that answers at that address."
         )
     if not (is_applied or plan["refused"]) and (moving := [one for one in services.values() if one.todo == MIGRATE]):
-        purpose = "When the other clients have left" if list_services_with_other_clients(services) else "To migrate"
-        lines += to_type(_build_command_to_apply(moving), purpose)
+        lines += _format_next_commands(moving, bool(list_services_with_other_clients(services)), to_type)
     if with_diff:
         lines += plan["diff_lines"]
     if plan["left_out"]:
@@ -90,9 +89,34 @@ def format_plan_lines(
     return lines
 
 
-def _build_command_to_apply(moving: Sequence[ServicePlan]) -> PlaybookCommand:
-    """Return the command that carries out the plan of the ``moving`` services."""
+def _format_next_commands(
+    moving: Sequence[ServicePlan], has_other_clients: bool, to_type: Callable[[PlaybookCommand, str], list[str]]
+) -> list[str]:
+    """Return what to type to migrate the ``moving`` services, after a rehearsal of those that have had none."""
     playbook = "repair.yml" if any(service.repairing for service in moving) else "migrate.yml"
+    migration = _build_command(playbook, moving)
+    unrehearsed = _list_services_to_rehearse(moving)
+    if not unrehearsed:
+        return to_type(migration, "When the other clients have left" if has_other_clients else "To migrate")
+    rehearsal = _build_command("rehearse.yml", unrehearsed)
+    if len(unrehearsed) < len(moving):
+        rehearsal = rehearsal.with_options(Limit.of_hosts(service.limit for service in unrehearsed))
+    purpose = "To rehearse when the other clients have left" if has_other_clients else "To rehearse first"
+    return [*to_type(rehearsal, purpose), *to_type(migration, "Then, to migrate")]
+
+
+def _list_services_to_rehearse(moving: Sequence[ServicePlan]) -> list[ServicePlan]:
+    """Return those of the ``moving`` services that were never rehearsed.
+
+    There are none if a migration has begun: it is too late for that service, which must not wait for the others.
+    """
+    if any(service.resuming or service.repairing or service.in_place or not service.live for service in moving):
+        return []
+    return [service for service in moving if not service.rehearsed]
+
+
+def _build_command(playbook: str, moving: Sequence[ServicePlan]) -> PlaybookCommand:
+    """Return the call of ``playbook`` with the options that the plan of the ``moving`` services needs."""
     confirmed = [name for service in moving for name in service.confirmations]
     command = PlaybookCommand(playbook).with_options(*list_confirming_options(confirmed))
     # An option holds for all services, so it can name only the task files that they share.

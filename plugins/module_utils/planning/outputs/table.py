@@ -15,6 +15,7 @@ from ...stores.record import RehearsalTimings
 from ..action_plan import MIGRATE, NEW_SERVER_LIST, REFUSED, RESTORE_NODES, ROLL_BACK, RUN_ACTIONS
 from ..grouping import group_by_key
 from ..service_plan import ServicePlan
+from .downtime import describe_rehearsed_outage
 
 _SHOWN_ACTIONS = {ROLL_BACK: "roll back", RESTORE_NODES: "restore", NEW_SERVER_LIST: "change the server list"}
 _SHOWN_MODES = {"leader": "embedded (leader block)", None: "?"}
@@ -128,4 +129,4 @@ def format_rehearsal_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
 
 def _describe_rehearsal_outage(rehearsed: RehearsalTimings) -> str:
     outage = rehearsed["outage_seconds"]
-    return "one node at a time" if outage is None else f"with an outage of {outage} s"
+    return "one node at a time" if outage is None else f"so {describe_rehearsed_outage(outage)}"

@@ -91,6 +91,7 @@ class PodTiming(NamedTuple):
 def estimate_durations(
     services: Mapping[str, PlanResult], batches: Waves, reports: Iterable[JsonDocument], restarts: Mapping[str, float],
     now: datetime, together: Collection[str] = (), workloads: Mapping[str, PodTiming] | None = None,
+    steady_seconds: float = 0,
 ) -> ExpectedDurations:  # fmt: skip
     """Estimate how long each service's outage and the whole run will take.
 
@@ -98,7 +99,8 @@ def estimate_durations(
     service's own last run of the same kind counts first, then its rehearsal, then its restart, then the median of the
     others of that kind. Services that share an outage get no estimate. Each time is brought from the number of services
     at a time with which it was measured to the number of this run. ``together`` are the services whose nodes all start
-    at once. ``workloads`` has the pods of the services on Kubernetes.
+    at once. ``workloads`` has the pods of the services on Kubernetes. The run watches the nodes for ``steady_seconds``
+    at its end, and after its first wave if another follows.
     """
     moving = {
         name: plan for name, plan in parse_service_plans(services).items() if plan.procedure.changes_timestamp_source
@@ -118,11 +120,13 @@ def estimate_durations(
     times = {name: _add_concurrency_slowdown(alone.get(name, usual), at_once.get(name, 1)) for name in moving}
     queue = (durations.total for durations in times.values())
     run = sum(_estimate_wave_seconds(islice(queue, size), batches["at_once"]) for size in waves)
+    if len(batches["sizes"]) > 1:
+        run += steady_seconds
     outages = {name: 0.0 if moving[name].in_place else times[name].outage for name in alone}
     return {
         "outage_seconds": outages,
         "run_seconds": round(run, 1),
-        "lines": [_describe_expected_run(run, now), *assumed],
+        "lines": [_describe_expected_run(run, steady_seconds, now), *assumed],
     }
 
 
@@ -292,6 +296,12 @@ def _estimate_wave_seconds(services: Iterable[float], at_once: int) -> float:
     return max(free)
 
 
-def _describe_expected_run(seconds: float, now: datetime) -> str:
+def _describe_expected_run(step_seconds: float, steady_seconds: float, now: datetime) -> str:
+    """Return the sentences on the run's duration. They name what nobody has timed: the plan and the last check."""
+    seconds = step_seconds + steady_seconds
+    duration = format_duration(seconds)
+    if steady_seconds:
+        watch = f"{format_duration(steady_seconds)} to watch the nodes"
+        duration += f" ({format_duration(step_seconds)} for the steps, {watch})"
     end = now + timedelta(seconds=seconds)
-    return f"Expected run: {format_duration(seconds)}. If it begins now, it ends at {end:%H:%M} UTC."
+    return f"Expected run: {duration}, plus the plan and a last check. It would end at {end:%H:%M} UTC."

@@ -8,15 +8,20 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.downtime import describe_downtime
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.plan_lines import (
     format_fleet_plan_table,
     format_hook_warnings,
+    format_plan_lines,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.stops import describe_stops
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import format_diff_lines
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import (
+    format_diff_lines,
+    format_rehearsal_lines,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import PlaybookCommand
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import Limit, PlaybookCommand
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 
@@ -111,3 +116,40 @@ def test_services_with_the_same_outage_share_a_sentence_and_one_that_does_not_mo
     plans = {name: service(name) for name in ("new", "mail", "orders", "users")} | {"done": service(todo="nothing")}
     longest, shared, unknown = describe_stops(plans, {"mail": 4, "orders": 300, "users": 4.2})
     assert "5 min" in longest and "users, mail" in shared and "4 s" in shared and " new " in unknown
+
+
+REHEARSED = {"at": "2026-11-22T18:00:00Z", "run_id": "r", "restart_seconds": 16.0, "outage_seconds": 18.1}
+MIGRATE, REHEARSE = PlaybookCommand("migrate.yml"), PlaybookCommand("rehearse.yml")
+
+
+@pytest.mark.parametrize(
+    ("orders", "users", "commands"),
+    [
+        ({}, {}, [REHEARSE, MIGRATE]),
+        ({"rehearsed": REHEARSED}, {}, [REHEARSE.with_options(Limit("users")), MIGRATE]),
+        ({"rehearsed": REHEARSED}, {"rehearsed": REHEARSED}, [MIGRATE]),
+        ({"resuming": True}, {}, [MIGRATE]),
+        ({"live": False}, {}, [MIGRATE]),
+    ],
+)
+def test_a_plan_prints_a_rehearsal_first_for_the_services_that_had_none_unless_a_migration_has_begun(
+    orders, users, commands
+):
+    planned = plan(fleets.three())
+    embedded = planned["services"]["orders"]
+    planned["services"] = {"orders": {**embedded, **orders}, "users": {**embedded, "limit": "users", **users}}
+    typed = []
+    format_plan_lines(
+        {**planned, "expected": {"outage_seconds": {}, "lines": []}}, at_once=1, widest=1, forks=5, validate_certs=True,
+        is_applied=False, with_diff=False, to_type=lambda command, _purpose: typed.append(command) or [],
+    )  # fmt: skip
+    assert typed == commands
+
+
+def test_a_rehearsal_ends_with_the_outage_that_the_next_plan_has_and_says_why_its_own_differs():
+    end = {"node_times": {}, "outage_seconds": 20.8, "expected_seconds": None, "window_seconds": None}
+    rehearsed = service(rehearsed=REHEARSED)
+    estimate = "expect an outage of 18.1 s in a migration, which does not test the hold"
+    assert describe_downtime(service(), end, rehearsed) == f"outage 20.8 s ({estimate})"
+    assert estimate in format_rehearsal_lines({"orders": rehearsed})[0]
+    assert describe_downtime(rehearsed, end, rehearsed) == "outage 20.8 s", "a later run"

@@ -133,3 +133,13 @@ def test_a_workload_that_was_never_timed_may_take_its_grace_period_and_one_start
     assert slow["outage_seconds"] == {**plain["outage_seconds"], "orders": 17 + 45}
     assert slow["run_seconds"] == plain["run_seconds"] + 45 + 2 * 15
     assert told(report(orders=9), pods=pods) == told(report(orders=9))
+
+
+@pytest.mark.parametrize(("sizes", "steps"), [([3], 16), ([1, 2], 14 + 16 + 30)])
+def test_the_expected_run_has_the_time_for_which_the_nodes_are_watched_after_the_first_wave_and_at_the_end(
+    sizes, steps
+):
+    now, earlier = datetime.fromisoformat("2026-11-22T12:00:20+00:00"), [report(orders=4, users=6, sales=5)]
+    found = estimate_durations(SERVICES, {"at_once": 3, "sizes": sizes}, earlier, {}, now, steady_seconds=30)
+    assert found["run_seconds"] == steps
+    assert found["lines"][0].startswith(f"Expected run: {steps + 30} s ({steps} s for the steps, 30 s to watch")
