@@ -44,15 +44,21 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             # Such a callback may print one JSON document, so it shows the result itself, as that of a debug task.
             return {**result, "_ansible_verbose_always": True}
         if params["lines"] and not self._task.no_log:
-            lines, verdict = _format(params["lines"]), _format(params["verdict"])
-            # The lines cannot wait for the end if a later play may ask whether to go on, or replace the verdict.
-            if lines != verdict or not find_invoked_playbook() or len(context.CLIARGS["args"]) > 1:
-                Display().display("\n".join(lines))
-            save_summary_for_exit(verdict)
-            if params["is_good_verdict"]:
-                save_success_summary_for_exit(lines)
+            _show(_format(params["lines"]), _format(params["verdict"]), params["is_good_verdict"])
         # With -v the callback would print the lines again.
         return {**result, "_ansible_verbose_override": True}
+
+
+def _show(lines: list[str], verdict: list[str], is_good_verdict: bool) -> None:
+    """Save the verdict for the end of the run, and print the ``lines`` unless that would show them twice."""
+    save_summary_for_exit(verdict)
+    unsaved = [] if lines == verdict else lines
+    if is_good_verdict:
+        unsaved = save_success_summary_for_exit(lines)
+    # The lines cannot wait for the end if a later play may ask whether to go on, or replace the verdict.
+    may_wait = find_invoked_playbook() and len(context.CLIARGS["args"]) == 1
+    if shown := unsaved if may_wait else lines:
+        Display().display("\n".join(shown))
 
 
 def _format(lines: list[str]) -> list[str]:

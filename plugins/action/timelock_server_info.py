@@ -15,9 +15,11 @@ from ansible.plugins.action.normal import ActionModule as NormalAction
 
 from ..plugin_utils.output.call_secrets import install_display_masking, register_secrets
 from ..plugin_utils.output.failed_tasks import shorten_failures
+from ..plugin_utils.output.wait_lines import print_long_waits
 
 install_display_masking()
 shorten_failures()
+print_long_waits()
 
 
 class ActionModule(NormalAction):  # type: ignore[misc]

@@ -10,9 +10,6 @@ import time
 from typing import Any
 
 from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
-
-from ..plugin_utils.output.last_screen import uses_default_stdout_callback
 
 ARGUMENT_SPEC = {"seconds": {"type": "int", "required": True}}
 
@@ -25,7 +22,5 @@ class ActionModule(ActionBase):  # type: ignore[misc]
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
-        if uses_default_stdout_callback():
-            Display().display(f"The run checks the nodes again in {params['seconds']} s (timelock_steady_seconds).")
         time.sleep(params["seconds"])
         return {**result, "changed": False}

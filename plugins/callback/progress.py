@@ -31,15 +31,13 @@ import time
 from contextlib import suppress
 
 from ansible import constants as C
-from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
-from ansible.template import Templar
 
 from ..module_utils.printable import printable
 from ..module_utils.procedures.table import RECOVERY_STEP, SHORT_TITLES
-from ..module_utils.typed_values import to_number
 from ..plugin_utils.output.failed_tasks import list_failure_lines
-from ..plugin_utils.output.progress import LONG_SECONDS, Progress, Task
+from ..plugin_utils.output.progress import Progress
+from ..plugin_utils.output.waits import Task, build_variable_reader, is_line_due
 
 ERASE_LINE = "\r\x1b[K"
 REDRAW_SECONDS = 0.5
@@ -55,7 +53,7 @@ class _Lane:
         self.progress = Progress(time.monotonic)
         self.titles: dict = {}
         self.task = None
-        self.spoken = 0.0
+        self.last_line_after: float | None = None
 
     def waiting(self, columns: int | None = None) -> tuple | None:
         """As Progress.waiting, with the service in front."""
@@ -124,10 +122,10 @@ class CallbackModule(CallbackBase):
                 self._say_long_waits()
 
     def _say_long_waits(self) -> None:
-        """In a file, a wait is reported after LONG_SECONDS, and again each time it has doubled."""
+        """In a file, a wait gets a line when it has become long, and then at intervals."""
         for lane in self._busy_lanes():
-            if (waiting := lane.waiting()) and waiting[1] >= max(LONG_SECONDS, 2 * lane.spoken):
-                lane.spoken = waiting[1]
+            if (waiting := lane.waiting()) and is_line_due(waiting[1], lane.last_line_after):
+                lane.last_line_after = waiting[1]
                 with self._writing:
                     self._write(f"{self._stamped(waiting[0])}\n")
 
@@ -174,14 +172,10 @@ class CallbackModule(CallbackBase):
         if task is lane.task and lane.service:
             return
         lane.task = task
-        module = (task.resolved_action or task.action).removeprefix("atlasdb.timelock.")
-        variables = {**self._play.get_vars(), **task.get_vars()}
-        # The arguments are not rendered yet, and a report's task file is told its step by this variable.
-        arguments = {"step": variables["timelock_task"]} if "timelock_task" in variables else task.args
-        self._on_task(lane, variables, Task(module, task.name or "", arguments, bool(task.until)))
+        self._on_task(lane, {**self._play.get_vars(), **task.get_vars()}, Task.from_ansible(task))
 
     def _on_task(self, lane, variables, task):
-        lane.spoken = 0.0
+        lane.last_line_after = None
         step = variables.get("timelock_step")
         # The title is the role's, such as (1/9) Prepare. Tasks that put a service back appear under the failed step.
         called = lane.titles.get(step) or variables.get("timelock_title", "")
@@ -190,17 +184,7 @@ class CallbackModule(CallbackBase):
             self._say(line)
 
     def v2_runner_on_start(self, host, task):
-        def value(variable: str) -> float | None:
-            manager = self._play.get_variable_manager()
-            variables = manager.get_vars(play=self._play, host=host, task=task)
-            templar = Templar(loader=self._play.get_loader(), variables=variables)
-            try:
-                seconds = to_number(templar.resolve_variable_expression(variable))
-            except AnsibleError:
-                return None  # the role timelock_server has none of these variables
-            return seconds if isinstance(seconds, (int, float)) else None
-
-        self._lane_of(task).progress.begins(host.get_name(), value)
+        self._lane_of(task).progress.begins(host.get_name(), build_variable_reader(task, host))
 
     def v2_runner_on_ok(self, result):
         lane = self._ends(result)

@@ -9,8 +9,8 @@ module: wait_steady
 short_description: For the roles only. Wait while started nodes must stay up
 version_added: 0.6.0
 description:
-  - Waits on the controller. Unlike M(ansible.builtin.pause), it prints the duration only with Ansible's default
-    callback and those derived from it.
+  - Waits on the controller. Unlike M(ansible.builtin.pause), it prints nothing itself, so the output of a callback
+    such as C(json) stays whole.
 options:
   seconds:
     description: How long to wait.

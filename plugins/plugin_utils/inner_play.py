@@ -16,11 +16,9 @@ import os
 import pickle
 import queue
 import signal
-import sys
 import threading
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -30,6 +28,7 @@ from ansible.utils.display import Display
 from .ansible_insides import worker_play
 from .ansible_insides.features import STATE_CHANGES
 from .ansible_insides.objects import get_task_id
+from .output.last_screen import flush_stdout
 
 if TYPE_CHECKING:
     from ansible.executor.task_queue_manager import TaskQueueManager
@@ -210,7 +209,7 @@ class _WorkerCallReceiver:
                 del self._queue_manager.send_callback
                 worker_play.UNPICKLED_OBJECTS.clear()
             self._notify_callbacks(_ForwardedCall(_CALLBACKS, method, args, kwargs))
-        _flush_stdout()
+        flush_stdout()
 
     def _apply_queued_state_changes(self) -> None:
         state = worker_play.get_state_shared_across_plays(self._queue_manager)
@@ -252,16 +251,7 @@ def _receive_pickled_call(packed: bytes) -> None:
             queue_manager.send_callback.dispatch_call(pickle.loads(packed))
         except Exception as error:  # It would end the thread that reads the workers' results, and the run would hang.
             Display().warning(_describe_lost_event(error))
-        _flush_stdout()
-
-
-def _flush_stdout() -> None:
-    """Flush standard output, and ignore any error.
-
-    Ansible writes to a file or a pipe only when it forks, which the run does not while services are moving.
-    """
-    with suppress(OSError):
-        sys.stdout.flush()
+        flush_stdout()
 
 
 def _describe_lost_event(error: Exception) -> str:

@@ -12,6 +12,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ..announced_waits import announce_wait
 from ..node.files.epoch import Run
 from ..node.files.names import HOLD_FIRST_LINE, is_hold
 from ..proofs import TAKE_AGAIN
@@ -179,6 +180,7 @@ def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insi
                 f"{describe_last_writer(workload.manifest, 'replicas')} has scaled {workload.name} up"
             ]
             raise Refusal("hold-impossible", f"{again[0]} repeatedly during the stop.", PAUSE_ADVICE)
+        announce_wait(f"the pods of {workload.name} to end", (progress.deadline or limit) - time.monotonic())
         workload.sleep_and_refresh()
     awaited = {**workload.pods_not_confirmed_ended, **{pod.uid: pod.name for pod in workload.live_pods}}
     workload.save_state(

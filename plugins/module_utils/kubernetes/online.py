@@ -10,6 +10,7 @@ import time
 from dataclasses import replace
 from typing import Any
 
+from ..announced_waits import announce_wait
 from ..node.failed_start.kinds import ADVICE_BY_KIND
 from ..node.files.epoch import Run
 from ..node.files.switching import SWITCHED
@@ -62,6 +63,8 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
         if workload.is_fully_ready or workload.waiting_uids:
             workload.read_waiting_pods()
         waited = (time.monotonic() - since) / max(timeout, 1)
+        ready = f"{len(workload.ready_pods)} of {replicas} ready"
+        announce_wait(f"a pod of {workload.name} to come further, {ready}", since + timeout - time.monotonic())
         if (
             workload.is_fully_ready
             and workload.is_generation_observed

@@ -16,6 +16,7 @@ from functools import lru_cache, partial
 from typing import Any, cast
 
 from ..addresses import split
+from ..announced_waits import announce_end_of_wait, announce_wait
 from ..arguments import KVS, LOGIN, TIMELOCK
 from ..findings import CLUSTER_ROUTE
 from ..planning import internal_errors
@@ -193,10 +194,15 @@ def _await_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerScan
     """The look at a store, which is repeated for ``store_timeout`` seconds while the store is away."""
     plays = any(node["service"] == named["service"] and node["name"] in params["playing"] for node in params["nodes"])
     deadline = time.monotonic() + (params["store_timeout"] if plays else 0)
+    was_away = False
     while True:
         view = _look_at_store(named, params, ahead, fleet)
         if "refusal" not in view or view["refusal"].code != STORE_AWAY or time.monotonic() >= deadline:
+            if was_away:
+                announce_end_of_wait()
             return view
+        was_away = True
+        announce_wait(f"the store of {named['service']}, which is unavailable", deadline - time.monotonic())
         time.sleep(1)
 
 

@@ -15,6 +15,7 @@ from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ..announced_waits import announce_wait
 from ..client_config.patch import write_patch
 from ..gate.epochs import OWN, STAGED, is_denied, require_handover, require_permit
 from ..kubernetes import offline, online, switching
@@ -151,7 +152,9 @@ def _retry_on_conflict_or_outage(attempt: Callable[[], None], workload: Workload
             timeout -= time.monotonic() - workload.read_at + _UNAVAILABLE_RETRY_SECONDS if is_unavailable else 0
             if conflicts > _MAX_CONFLICT_RETRIES or timeout < 0:
                 raise
-            time.sleep(_UNAVAILABLE_RETRY_SECONDS if is_unavailable else 0)
+            if is_unavailable:
+                announce_wait("the API of Kubernetes, which is unavailable", timeout)
+                time.sleep(_UNAVAILABLE_RETRY_SECONDS)
 
 
 def _remove_finalizers_if_workload_gone(workload: Workload) -> None:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Callable
 
+from ..announced_waits import announce_end_of_wait, announce_wait
 from ..identity import Identity
 from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
@@ -84,7 +85,9 @@ class StepModuleCaller(Caller):
             result = self._perform_once(call)
             is_unavailable = result.get("code") == STORE_AWAY
             if was_unavailable and not is_unavailable:
+                announce_wait("the store's clients to connect again", self.reconnect_seconds)
                 time.sleep(self.reconnect_seconds)
+                announce_end_of_wait()
                 if call.module == kvs_sessions_info.__name__:
                     was_unavailable = False
                     continue
@@ -93,6 +96,7 @@ class StepModuleCaller(Caller):
             was_unavailable = True
             lost = {"fate_unknown": True} if result.get("fate_unknown") else lost
             self.store_timeout -= time.monotonic() - began + pause
+            announce_wait("the store, which is unavailable", self.store_timeout + pause)
             time.sleep(pause)
             pause = min(2 * pause, _MAX_RETRY_SECONDS)
 

@@ -79,7 +79,7 @@ _TIMELOCK_USE_WAIT = ProgressWaitDescription(
 )
 _BOUND_USE_WAIT = ProgressWaitDescription("a node to take embedded timestamps", (_START_TIMEOUT,))
 _OLD_LOGIN_WAIT = ProgressWaitDescription("the store to enable the old login")
-_STEADY_WAIT = ProgressWaitDescription("the nodes to stay up", ("timelock_steady_seconds",))
+STEADY_WAIT = ProgressWaitDescription("the nodes to stay up for timelock_steady_seconds", ("timelock_steady_seconds",))
 
 RECOVERY_STEP = "put_back"
 """The name of the step that follows a failed one, in which the service is restored or stays held.
@@ -142,7 +142,7 @@ STEPS = {
     )),
     "prepare_back": StepSpec("Prepare rollback"),
     "steady": StepSpec("Stay up", (
-        StepTask(check_steady.watch, waits_for=_STEADY_WAIT), StepTask(check_steady.steady),
+        StepTask(check_steady.watch, waits_for=STEADY_WAIT), StepTask(check_steady.steady),
     )),
     RECOVERY_STEP: StepSpec("Recover", (
         StepTask(recover.decide, _RESTORE, _STORE), StepTask(recover.allow_restore, _RECORD),

@@ -24,6 +24,7 @@ from ..ansible_insides.patches import install_template_cache
 from ..output.call_secrets import install_display_masking
 from ..output.failed_tasks import shorten_failures
 from ..output.skipped_tasks import hide_skipped_tasks
+from ..output.wait_lines import print_long_waits
 from .template_cache import SharedTemplateCache
 
 _PLUGINS_PACKAGE = "ansible_collections.atlasdb.timelock.plugins"
@@ -40,7 +41,7 @@ def preload_plugins(*plugins: str) -> None:
     """Load Ansible's filters and tests, and the collection's ``plugins``, before the workers are forked.
 
     A plugin is named like ``filter.fleet``. This also installs the masking of secrets, the patches of the default
-    callback and the template cache.
+    callback, the lines of long waits and the template cache.
     """
     # Only a run has workers: a linter imports actions too.
     if not context.CLIARGS.get("forks"):
@@ -64,6 +65,7 @@ def _import_plugins(plugins: tuple[str, ...]) -> None:
     install_display_masking()
     hide_skipped_tasks()
     shorten_failures()
+    print_long_waits()
     # One of Ansible, one of Jinja and one of ours: for each, Ansible loads all that are beside it.
     for name in ("default", "list", "atlasdb.timelock.server_urls"):
         filter_loader.get(name)

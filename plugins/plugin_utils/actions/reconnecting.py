@@ -29,9 +29,11 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleE
 from ansible.plugins.action import ActionBase
 from ansible.plugins.connection import ConnectionBase
 
+from ...module_utils.announced_waits import listen_to_waits
 from ...module_utils.planning.ansible_errors import BECOME_ADVICE_KEY
 from ..ansible_insides.features import BECOME_WATCH
 from ..output.call_secrets import register_secrets
+from ..output.waits import save_announced_wait
 from .become import BecomeFailure, BecomeObserver, has_become_password, is_become_command
 
 DEFAULT_RETRIES = 3
@@ -51,6 +53,7 @@ class ReconnectingAction(ActionBase):  # type: ignore[misc]
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         connection, variables = self._connection, task_vars or {}
         register_secrets(connection, variables)
+        listen_to_waits(partial(save_announced_wait, variables.get("inventory_hostname", "")))
         # Reading the variables of localhost takes time, and matters only with a password.
         uses_password = _has_login_password(connection) or has_become_password(connection.become)
         retries, has_plan = 0, uses_password and "timelock_plan" in variables["hostvars"]["localhost"]

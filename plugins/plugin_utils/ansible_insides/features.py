@@ -63,6 +63,10 @@ BECOME_WATCH = FeatureApiRequirements(
     _declare_private_attributes("ansible.plugins.become", "BecomeBase", "check_password_prompt", "check_success")
 )
 
+START_WORKER = PrivateApiName(_WORKER, "WorkerProcess.start")
+HOST = PrivateApiName("ansible.inventory.host", "Host")
+WAIT_LINES = FeatureApiRequirements([START_WORKER, TASK, HOST, _TASK_ID])
+
 # Features that only save time or lines.
 
 COMPILE_TEMPLATE = PrivateApiName("ansible._internal._templating._jinja_bits", "AnsibleEnvironment.compile")
@@ -125,13 +129,12 @@ STATE_CHANGES = {
 }
 """The methods by which a play changes what outlives it, for each part of the run's state."""
 
-START_WORKER = PrivateApiName(_WORKER, "WorkerProcess.start")
 WORKER_QUEUE, WORKER_PLAY_CONTEXT = _declare_private_attributes(
     _WORKER, "WorkerProcess", "_final_q", "_play_context", find_instance=lambda _kind: multiprocessing.current_process()
 )
 RUN_QUEUE_MANAGER = PrivateApiName(_STRATEGY, "StrategyBase._tqm", find_in_call_stack)
 SIDE_BY_SIDE = FeatureApiRequirements([
-    START_WORKER, WORKER_QUEUE, WORKER_PLAY_CONTEXT, RUN_QUEUE_MANAGER, BLOCK, TASK,
+    START_WORKER, WORKER_QUEUE, WORKER_PLAY_CONTEXT, RUN_QUEUE_MANAGER, BLOCK, TASK, HOST,
     _TASK_ID, _TASK_ROLE, _TASK_ORIGIN, _ROLE_PATH, _ROLE_COLLECTION,
     *(method for methods in STATE_CHANGES.values() for method in methods),
     *_declare_private_attributes(_QUEUE_MANAGER, "TaskQueueManager", "load_callbacks", "send_callback"),
@@ -143,7 +146,6 @@ SIDE_BY_SIDE = FeatureApiRequirements([
     *_declare_private_attributes(_TASK, "Task", "_loader", "_variable_manager", "implicit", find_instance=_instantiate),
     *_declare_private_attributes(_ROLE, "Role", "_uuid", "_role_name", "_default_vars", find_instance=_instantiate),
     PrivateApiName("ansible.playbook.play", "Play._uuid", _instantiate),
-    PrivateApiName("ansible.inventory.host", "Host"),
     PrivateApiName("ansible.utils.display", "Display.set_queue"),
     PrivateApiName("ansible.utils.vars", "random_int"),
     PrivateApiName("ansible._internal._rpc_host", "LocalManager._shared_instance", since="2.21"),

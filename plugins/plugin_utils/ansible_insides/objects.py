@@ -10,7 +10,7 @@ The functions whose names begin with ``find`` work on any release. Call the othe
 from __future__ import annotations
 
 import multiprocessing
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from itertools import dropwhile
 from typing import TYPE_CHECKING, Any
 
@@ -46,6 +46,14 @@ def find_inventory(manager: VariableManager) -> InventoryManager:
         return INVENTORY.read_attribute_from(manager)
     except PrivateApiMissing as missing:
         return _find_object_with_method(iterate_caller_locals(), "parse_sources", missing)
+
+
+def find_displayed_result() -> Mapping[str, Any]:
+    """Return the task's result that the calling callback is about to show; nothing if it handles another event."""
+    for value in iterate_caller_locals():
+        if hasattr(type(value), "is_changed") and hasattr(type(value), "result"):
+            return dict(value.result)
+    return {}
 
 
 def _find_object_with_method(values: Iterable[Any], method: str, missing: PrivateApiMissing) -> Any:

@@ -14,6 +14,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
+from multiprocessing.process import BaseProcess
 from types import CodeType
 from typing import TYPE_CHECKING, Any
 
@@ -22,14 +23,16 @@ from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.utils.display import Display
 
 from . import features
-from .names import PrivateApiMissing
+from .names import PrivateApiMissing, find_in_call_stack
 from .objects import find_running_task, get_task_role
 
 if TYPE_CHECKING:
     from ansible.executor.play_iterator import PlayIterator
     from ansible.executor.task_executor import TaskExecutor
+    from ansible.inventory.host import Host
     from ansible.playbook.block import Block
     from ansible.playbook.play import Play
+    from ansible.playbook.task import Task
 
 _OriginalMethod = Callable[..., Any]
 """The original method of Ansible, which a patch wraps."""
@@ -71,6 +74,24 @@ def install_template_cache(cache: Callable[[str, Callable[[], CodeType]], CodeTy
 
     if features.SHARED_TEMPLATES.is_available():
         features.COMPILE_TEMPLATE.patch(compile_with_cache)
+
+
+def watch_worker_starts(start_worker: Callable[[Callable[[], None], BaseProcess, Task, Host], None]) -> None:
+    """Patch Ansible to start each worker through ``start_worker``.
+
+    That gets the function that forks, which it must call, and the worker with its task and its host.
+    """
+
+    def start_watched(start: _OriginalMethod, worker: BaseProcess) -> None:
+        task = find_in_call_stack(features.TASK.look_up())
+        host = find_in_call_stack(features.HOST.look_up())
+        if task is None or host is None:
+            start(worker)
+            return
+        start_worker(partial(start, worker), worker, task, host)
+
+    if features.WAIT_LINES.is_available():
+        features.START_WORKER.patch(start_watched)
 
 
 def patch_unreachable_to_fail(marker: str) -> None:

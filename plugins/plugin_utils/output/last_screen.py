@@ -87,11 +87,21 @@ def save_summary_for_exit(lines: list[str] | None) -> None:
         append_json_line(_SUMMARIES, lines)
 
 
-def save_success_summary_for_exit(lines: list[str]) -> None:
-    """Save the verdict of a run in which no service has failed, as far as its last ``lines`` fit on a screen."""
-    more = len(lines) - MAX_SCREEN_LINES
-    above = [f"No service has failed. The verdict has {more + 1} more lines, above the recap."]
-    save_summary_for_exit(lines if more <= 0 else [*above, *lines[more + 1 :]])
+def save_success_summary_for_exit(lines: list[str]) -> list[str]:
+    """Save the verdict of a run in which no service has failed, as far as its last ``lines`` fit on a screen.
+
+    Return the lines that will not be printed at exit.
+    """
+    # A task that has failed to write the report has not replaced the message of an unfinished run.
+    if "journal" in _read_exit_state():
+        return lines
+    if len(lines) <= MAX_SCREEN_LINES:
+        save_summary_for_exit(lines)
+        return []
+    above = lines[: len(lines) - MAX_SCREEN_LINES + 1]
+    notice = f"No service has failed. The verdict has {len(above)} more lines, above the recap."
+    save_summary_for_exit([notice, *lines[len(above) :]])
+    return above
 
 
 def save_failure_for_exit(lines: list[str]) -> None:
@@ -189,6 +199,15 @@ def wrap_lines(lines: Iterable[str]) -> list[str]:
         first, *others = _WHOLE_SENTENCES.findall(line)
         wrapped += [first.rstrip(), *(f"  {part.rstrip()}" for part in others)]
     return wrapped
+
+
+def flush_stdout() -> None:
+    """Flush standard output, and ignore any error.
+
+    Ansible writes to a file or a pipe only when it forks, which it does not while it waits for its workers.
+    """
+    with contextlib.suppress(OSError):
+        sys.stdout.flush()
 
 
 def _print_error_lines(lines: list[str]) -> None:

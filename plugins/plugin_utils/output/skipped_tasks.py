@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Keep the collection's skipped tasks, includes and set_facts out of the output of Ansible's default callback.
+"""Keep the collection's skipped tasks, includes and ``ok`` lines out of the output of Ansible's default callback.
 
-Most tasks of a run are for a failure or an option, and are skipped. Their lines would bury the steps, and their names
-would alarm. A playbook cannot set display_skipped_hosts or display_ok_hosts, and these would hide the tasks of hooks
-and of other plays too. So the callback's public methods are wrapped. Other callbacks, and the recap, get every task.
+Most tasks of a run only read, or are for a failure or an option, and are skipped. Their lines would bury the steps, and
+their names would alarm. A playbook cannot set display_skipped_hosts or display_ok_hosts, and these would hide the tasks
+of hooks and of other plays too. So the callback's public methods are wrapped. Other callbacks, and the recap, get every
+task.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from ansible.utils.display import Display
 
 from ..ansible_insides.features import HIDDEN_SKIPS
 from ..ansible_insides.names import PrivateApiMissing
+from ..ansible_insides.objects import find_displayed_result
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
@@ -31,12 +33,13 @@ _DISPLAY_SKIPPED, _DISPLAY_OK = "display_skipped_hosts", "display_ok_hosts"
 _COLLECTION_ROOT = Path(__file__).parents[3]
 _ROOTS = (_COLLECTION_ROOT, _COLLECTION_ROOT.resolve())
 
-_PRINTING_ACTIONS = ("atlasdb.timelock.say", "atlasdb.timelock.wait_steady")
+_SHOWN_ONLY_WITH_OK = ("warnings", "deprecations")
+"""The keys of a result that the callback drops together with its ``ok`` line."""
 
 
 @cache
 def hide_skipped_tasks() -> None:
-    """Patch Ansible's default callback to hide the collection's skipped tasks, includes and set_facts.
+    """Patch Ansible's default callback to hide the collection's skipped tasks, includes and ``ok`` lines.
 
     They stay visible with -v, or if the user sets the callback's display options. Call it in the main process.
     """
@@ -56,12 +59,9 @@ def _wrap_callback_methods(callback: Any) -> None:
 
     def on_task_start(self: Any, task: Task, is_conditional: bool) -> None:
         switched_off.clear()
-        unset = [
-            name
-            for name in _list_display_options_to_disable(task)
-            if original.get_option_and_origin(self, name)[1] == "default"
-        ]
-        switched_off.extend(unset)
+        if is_task_in(task, "playbooks", "roles/timelock", "roles/atlasdb"):
+            options = (_DISPLAY_SKIPPED, _DISPLAY_OK)
+            switched_off.extend(name for name in options if original.get_option_and_origin(self, name)[1] == "default")
         original.v2_playbook_on_task_start(self, task, is_conditional)
 
     def on_handler_start(self: Any, task: Task) -> None:
@@ -73,7 +73,9 @@ def _wrap_callback_methods(callback: Any) -> None:
             original.v2_playbook_on_include(self, included_file)
 
     def get_option_for_task(self: Any, name: str, *args: Any, **kwargs: Any) -> Any:
-        return False if name in switched_off else original.get_option(self, name, *args, **kwargs)
+        if name in switched_off and not (name == _DISPLAY_OK and _has_warning_to_show()):
+            return False
+        return original.get_option(self, name, *args, **kwargs)
 
     callback.v2_playbook_on_task_start = on_task_start
     callback.v2_playbook_on_handler_task_start = on_handler_start
@@ -81,15 +83,16 @@ def _wrap_callback_methods(callback: Any) -> None:
     callback.get_option = get_option_for_task
 
 
-def _list_display_options_to_disable(task: Task) -> list[str]:
-    """Return the callback's display options to switch off while ``task`` runs.
+def _has_warning_to_show() -> bool:
+    result = find_displayed_result()
+    return any(result.get(key) for key in _SHOWN_ONLY_WITH_OK)
 
-    A task that prints lines itself needs its name above them.
-    """
-    prints_lines = task.action in _PRINTING_ACTIONS and task.args.get("lines") != []
-    if prints_lines or not is_task_in(task, "playbooks", "roles/timelock", "roles/atlasdb"):
-        return []
-    return [_DISPLAY_SKIPPED, _DISPLAY_OK] if task.action == "ansible.builtin.set_fact" else [_DISPLAY_SKIPPED]
+
+def is_run_by_collection(task: Task) -> bool:
+    """Return whether ``task`` uses a module of the collection, or is run by one of its roles, as a hook is."""
+    if (task.resolved_action or task.action).startswith("atlasdb.timelock."):
+        return True
+    return any(Path(folder).is_relative_to(root / "roles") for folder in task.get_search_path() for root in _ROOTS)
 
 
 def is_task_in(task: Task, *folders: str) -> bool:

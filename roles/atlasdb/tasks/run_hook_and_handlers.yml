@@ -5,14 +5,14 @@
 # The collection's plays switch task_timeout off, so the hook gets it back. Without one it keeps the limit of its play.
 - name: Run the hook, and then its handlers
   block:
-    - name: Run the hook within task_timeout
+    - name: Load the hook's tasks, with task_timeout
       ansible.builtin.include_tasks:
         file: "{{ atlasdb_hook_file }}"
         apply: {timeout: "{{ atlasdb_task_timeout }}"}
       vars: {atlasdb_is_hook: true}
       when: atlasdb_task_timeout > 0
 
-    - name: Run the hook
+    - name: Load the hook's tasks
       ansible.builtin.include_tasks: "{{ atlasdb_hook_file }}"
       vars: {atlasdb_is_hook: true}
       when: atlasdb_task_timeout <= 0

@@ -30,8 +30,7 @@
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-# The point of no return.
-- name: (5/7) Start one node, and verify its own migration
+- name: (5/7) Let one node migrate itself, the point of no return
   ansible.builtin.include_tasks: steps/own_migration.yml
   vars: {timelock_step: own_migration}
   when: timelock_can_continue

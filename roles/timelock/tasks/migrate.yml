@@ -25,8 +25,8 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
-# The point of no return: up to here the nodes can be restored as they were.
-- name: (5/9) Invalidate the bound
+# Up to here the nodes can be restored as they were.
+- name: (5/9) Invalidate the bound, the point of no return
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: invalidate, timelock_step_file: steps/invalidate.yml}
 

@@ -26,6 +26,8 @@
     or timelock_server_is_overdue
   retries: "{{ ('timelock_server_start_timeout' | atlasdb.timelock.typed / 2) | int }}"
   delay: 2
+  vars:
+    timelock_server_wait_limit: "{{ 'timelock_server_start_timeout' | atlasdb.timelock.typed }}"
   failed_when: false
 
 - name: Check that the servers are one cluster, and timestamps have risen

@@ -7,6 +7,8 @@
     name: "{{ timelock_server_unit }}"
     state: stopped
     daemon_reload: true
+  vars:
+    timelock_server_wait_limit: "{{ 'timelock_server_stop_timeout' | atlasdb.timelock.typed }}"
   when: timelock_server_manager == 'systemd'
 
 - name: Stop by init.sh
@@ -15,6 +17,8 @@
       {{ ['timeout', 'timelock_server_stop_timeout' | atlasdb.timelock.typed | string]
          + timelock_server_init + ['stop'] }}
   environment: "{{ timelock_server_environment }}"
+  vars:
+    timelock_server_wait_limit: "{{ 'timelock_server_stop_timeout' | atlasdb.timelock.typed }}"
   changed_when: true
   when:
     - timelock_server_manager == 'sls'
@@ -25,4 +29,6 @@
     host: "{{ timelock_server_host }}"
     port: "{{ timelock_server_port }}"
     state: stopped
-    timeout: "{{ 'timelock_server_stop_timeout' | atlasdb.timelock.typed }}"
+    timeout: "{{ timelock_server_wait_limit }}"
+  vars:
+    timelock_server_wait_limit: "{{ 'timelock_server_stop_timeout' | atlasdb.timelock.typed }}"

@@ -18,7 +18,7 @@ from support.fleets.fleet import PATCH_LINE, UNVERIFIED, fleet, lab
 
 __all__ = ["lab"]
 
-MOST_LINES = 180
+MOST_LINES = 130
 SKIPPED_TASK = "Keep the plan in a file"
 
 
@@ -64,14 +64,26 @@ def tasks_in(output: str) -> list[str]:
 
 
 def test_a_service_of_three_nodes_takes_few_lines(story):
-    assert len(story.output.splitlines()) <= MOST_LINES, story.output
+    lines = [line for line in story.output.splitlines() if " run waits " not in line]
+    assert len(lines) <= MOST_LINES, story.output
+
+
+def test_the_result_comes_once(story):
+    assert story.output.count(f"{story.name}: migrated, ") == 1
+
+
+def test_a_task_that_changes_nothing_is_shown_only_with_a_warning(story):
+    above_recap = story.output.partition("PLAY RECAP")[0]
+    assert "timelock_waves?" in above_recap, above_recap
+    assert "Check that every node has the staged configuration" not in tasks_in(story.output)
 
 
 def test_a_plan_ends_below_the_recap_with_its_table_its_outage_and_the_next_command_but_not_its_diff(story):
     below = story.plan.below_recap
     assert re.search(rf"(?m)^{story.name} .* migrate$", below) and re.search(r"3 nodes .* about 5 s", below), below
     assert "serversList" in story.plan.output and "serversList" not in below
-    assert "migrate" in story.plan.commands[0]
+    rehearsal, migration = story.plan.commands
+    assert "rehearse" in rehearsal and "migrate" in migration
 
 
 def test_a_run_goes_on_without_another_teams_vault_and_repeats_its_warnings_at_the_end(story):
@@ -82,6 +94,7 @@ def test_each_step_is_shown_before_its_work(story):
     tasks = tasks_in(story.output)
     steps = [task for task in tasks if task.startswith("(")]
     assert [step.split()[0] for step in steps] == [f"({number}/9)" for number in range(1, 10)]
+    assert "point of no return" in steps[4]
     assert tasks[tasks.index(steps[6]) + 1].startswith("Switch the configuration, start the node")
 
 

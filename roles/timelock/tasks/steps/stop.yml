@@ -4,7 +4,7 @@
 ---
 - name: Hold and stop the nodes
   block:
-    - name: Run atlasdb_before_stop_tasks
+    - name: Get the nodes ready for their stop
       ansible.builtin.include_tasks: steps/before_stop.yml
       run_once: "{{ timelock_is_only_service and not timelock_part.has_stop_hook }}"
       when: timelock_part.has_stop_hook

@@ -11,7 +11,8 @@ from unittest import mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.callback import progress
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.progress import Task
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import waits
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.waits import Task
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES
 from hypothesis import given
 
@@ -125,7 +126,7 @@ def test_a_play_whose_tasks_are_one_step_has_its_lines_too(printed):
 
 def test_side_by_side_each_service_has_its_own_steps_and_waits(printed, monkeypatch):
     callback, _lines = printed
-    monkeypatch.setattr(progress, "LONG_SECONDS", 0)
+    monkeypatch.setattr(waits, "LONG_SECONDS", 0)
     callback.v2_playbook_on_play_start(SimpleNamespace(get_name=lambda: "Hand over", get_vars=dict))
     hosts = {name: SimpleNamespace(get_name=lambda name=name: f"{name}-1") for name in ("orders", "users")}
     tasks = {name: _task("atlasdb.timelock.timestamp_info", service=name, step=f"of-{name}") for name in hosts}

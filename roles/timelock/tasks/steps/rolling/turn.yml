@@ -14,7 +14,7 @@
     - name: Check that the other nodes serve
       ansible.builtin.import_tasks: steps/rolling/grant_turn.yml
 
-    - name: Run atlasdb_before_stop_tasks
+    - name: Get the node ready for its stop
       ansible.builtin.include_tasks: steps/rolling/drain_node.yml
       when: timelock_turn_is_granted and inventory_hostname in timelock_nodes_in_turn
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils import announced_waits
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_sessions_info import kvs_sessions_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import timestamp_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
@@ -84,6 +85,14 @@ def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_b
 ):
     came = step(clock, answers, reconnect_seconds=15)(kvs_sessions_info)
     assert (came == REFUSED, clock.now > 15) == (seen, seen)
+
+
+def test_a_step_says_that_it_waits_for_the_store_and_then_for_its_clients_and_for_how_long(clock, monkeypatch):
+    announced = []
+    monkeypatch.setattr(announced_waits, "_LISTENERS", [announced.append])
+    step(clock, [AWAY, AWAY, {}], patience=60, takes=10, reconnect_seconds=15)(timestamp_info)
+    away = "the store, which is unavailable"
+    assert announced == [(away, 50), (away, 39.5), ("the store's clients to connect again", 15), None]
 
 
 @pytest.mark.parametrize("how", ["failed", "unreachable"])

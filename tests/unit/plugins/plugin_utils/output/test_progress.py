@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS, LOOKS
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import progress
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import progress, waits
 
 PLAN = {"orders": {"nodes": ["orders-1", "orders-2"]}, "users": {"nodes": ["users-1"]}}
 ROOT = Path(__file__).parents[5]
@@ -27,7 +27,7 @@ class Run:
         self.asked = []
 
     def task(self, step, module="debug", nodes=(), limit=None, **task):
-        lines = self.progress.task(step, step and get_step_title(step), progress.Task(module, **task))
+        lines = self.progress.task(step, step and get_step_title(step), waits.Task(module, **task))
 
         def ask(variable):
             self.asked.append(variable)
@@ -65,7 +65,7 @@ def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most():
     assert re.search("12 s.* 108 s.* for orders-2 ", run.waiting)
     assert run.asked == ["atlasdb_stop_timeout"], "once a task"
     run.now = 200.0
-    assert "waits 200 s, at most 0 s more, for" in run.waiting
+    assert "waits 200 s, 80 s past its timeout, for" in run.waiting
     run.ends(201.0, "orders-2")
     assert run.waiting is None
 
@@ -81,7 +81,7 @@ def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_call
 def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
     run = Run()
     run.task("stop", "command", ["orders-1", "orders-2"], name="Drain {it}")
-    run.ends(9.9, "orders-1")
+    run.ends(4.9, "orders-1")
     assert run.waiting is None
     run.now = 12.0
     assert "Drain {it}" in run.waiting and "orders-2" in run.waiting
@@ -108,25 +108,25 @@ def test_a_wait_names_a_limit_only_if_it_has_one(module, limit, task, at_most):
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))
 def test_whatever_a_run_may_wait_for_has_words(module):
-    assert progress.WAITS[module][0]
+    assert waits.WAITS[module][0]
 
 
 def waits_of(step):
-    return progress.Task("handover_step", arguments={"step": step}).waits()
+    return waits.Task("handover_step", arguments={"step": step}).waits()
 
 
 def test_every_step_that_is_one_task_has_words_too():
     assert all(waits_of(step)[0] for step in TASKS)
-    assert waits_of("invalidate") == progress.WAITS["timestamp_invalidate"]
-    assert waits_of("decide") == waits_of("put_back") == progress.WAITS["timestamp_info"]
+    assert waits_of("invalidate") == waits.WAITS["timestamp_invalidate"]
+    assert waits_of("decide") == waits_of("put_back") == waits.WAITS["timestamp_info"]
 
 
 def test_the_limits_are_variables_of_the_roles():
     defaults = "".join((ROOT / f"roles/{role}/defaults/main.yml").read_text() for role in ("atlasdb", "timelock"))
     files = [*(ROOT / "roles/timelock/tasks").rglob("*.yml"), ROOT / "roles/timelock/vars/main.yml"]
     given = "".join(file.read_text() for file in files)
-    waits = (*progress.WAITS.values(), *map(waits_of, TASKS))
-    variables = {limit.split(".")[0] for _words, limits in waits for limit in limits if isinstance(limit, str)}
+    all_waits = (*waits.WAITS.values(), *map(waits_of, TASKS))
+    variables = {limit.split(".")[0] for _words, limits in all_waits for limit in limits if isinstance(limit, str)}
     assert "timelock_context" in variables
     for variable in variables:
         assert f"\n{variable}: " in defaults + given or f"\n    {variable}: " in given

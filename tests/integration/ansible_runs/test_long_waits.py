@@ -1,0 +1,88 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a run prints into a file while a task keeps it waiting, under the callbacks that teams have."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from lab import playbooks
+from support.fleets.fleet import Run, wait_for
+from support.machine.awx_here import collections_path
+
+SERVICES = {"orders-1": "orders", "orders-2": "orders", "users-1": "users"}
+HOOK = """
+- name: Drain
+  ansible.builtin.shell: touch {{ begun }}; until [ -e {{ go }} ]; do sleep 0.2; done
+"""
+SITE = """
+- hosts: all
+  gather_facts: false
+  tasks:
+    - atlasdb.timelock.node_facts:
+    - ansible.builtin.import_role: {name: atlasdb.timelock.atlasdb, tasks_from: before_stop.yml}
+      vars: {timelock_step: stop}
+"""
+
+
+def _begin(folder: Path, name: str, **settings: str) -> Run:
+    """Begin a run whose hook lasts until the file `go` exists, and return when the hook has begun."""
+    begun = folder / f"{name}.begun"
+    variables = {"begun": str(begun), "go": str(folder / "go"), "atlasdb_before_stop_tasks": str(folder / "hook.yml")}
+    command = playbooks.command(folder / "hosts.yml", str(folder / "site.yml"), "-e", json.dumps(variables))
+    run = Run(folder / name, command, (), settings)
+    wait_for(lambda: begun.exists() or run.process.poll() is not None, "the hook")
+    return run
+
+
+@pytest.fixture(scope="module")
+def runs(tmp_path_factory):
+    """Three runs at once. `so_far` is what the last, with the default callback, had printed while its hook ran."""
+    folder = tmp_path_factory.mktemp("waits")
+    local = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+    hosts = {host: {"atlasdb_service_name": service} for host, service in SERVICES.items()}
+    (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": local}}))
+    (folder / "hook.yml").write_text(HOOK)
+    (folder / "site.yml").write_text(SITE)
+    with_posix = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{collections_path()}"
+    for_json = {"ANSIBLE_DEPRECATION_WARNINGS": "0", "ANSIBLE_COLLECTIONS_PATH": with_posix}
+    try:
+        as_json = _begin(folder, "json", ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", **for_json)
+        progress = _begin(folder, "progress", ANSIBLE_STDOUT_CALLBACK="atlasdb.timelock.progress")
+        default = _begin(folder, "default")
+        wait_for(lambda: "users: the run waits" in default.output or default.process.poll() is not None, "a line")
+        so_far = default.output
+    finally:
+        (folder / "go").touch()
+    for run in (as_json, progress, default):
+        assert run.wait().ok, run.tail
+    return SimpleNamespace(json=as_json.output, progress=progress.output, so_far=so_far)
+
+
+def test_each_service_has_one_line_in_the_file_while_its_nodes_are_awaited(runs):
+    lines = re.findall(r"(?m)^(\w+): the run waits \d+ s for (.*) \(since \d\d:\d\d:\d\d UTC\)\.$", runs.so_far)
+    assert lines[-2:] == [
+        ("orders", "the task 'Drain' of orders-1, orders-2"),
+        ("users", "the task 'Drain' of users-1"),
+    ]
+
+
+def test_a_hook_says_once_that_it_begins(runs):
+    assert runs.so_far.count("Run atlasdb_before_stop_tasks") == 1
+
+
+def test_the_progress_callback_says_a_wait_in_its_own_way_only(runs):
+    assert "for the task 'Drain' of " in runs.progress and "the run waits" not in runs.progress
+
+
+def test_the_output_of_the_json_callback_stays_one_document(runs):
+    assert set(json.loads(runs.json)["stats"]) == set(SERVICES)

@@ -1,0 +1,67 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a wait says of itself, and how often."""
+
+from __future__ import annotations
+
+import itertools
+import time
+from functools import partial
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils import announced_waits
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.waits import (
+    Task,
+    Wait,
+    is_line_due,
+    save_announced_wait,
+)
+
+
+@pytest.fixture
+def announcing(monkeypatch):
+    """This process is the worker of orders-1."""
+    monkeypatch.setattr(announced_waits, "_LISTENERS", [])
+    announced_waits.listen_to_waits(partial(save_announced_wait, "orders-1"))
+
+
+def _wait_for_sessions(node="orders-1"):
+    now = time.monotonic()
+    return Wait(Task("kvs_sessions_info"), now, 10.0, {node: now})
+
+
+def test_a_wait_has_a_line_after_some_seconds_and_then_at_least_every_twenty():
+    lines = []
+    for seconds in range(300):
+        if is_line_due(seconds, lines[-1] if lines else None):
+            lines.append(seconds)
+    gaps = [later - earlier for earlier, later in itertools.pairwise([*lines, 300])]
+    assert 2 < lines[0] <= 10 and max(gaps) < 20 and min(gaps[:-1]) >= 10
+
+
+def test_the_limit_of_a_node_that_had_to_wait_for_a_fork_counts_from_its_own_beginning():
+    wait = Wait(Task("node_online"), 0.0, 300.0, {"orders-1": 0.0, "orders-6": 40.0})
+    assert wait.describe(61.0) == "waits 61 s, at most 279 s more, for orders-1, orders-6 to serve"
+
+
+def test_an_announced_wait_replaces_the_words_and_the_limit_of_its_task_until_it_ends(announcing):
+    wait = _wait_for_sessions()
+    announced_waits.announce_wait("the {store}", 120)
+    assert wait.describe(time.monotonic() + 20).endswith(" s, at most 100 s more, for the {store}")
+    announced_waits.announce_end_of_wait()
+    assert wait.describe(wait.began + 4) == "waits 4 s, at most 6 s more, for the other sessions of the store to end"
+
+
+def test_an_announced_wait_holds_for_no_other_node_and_no_later_task(announcing):
+    of_another = _wait_for_sessions("users-1")
+    announced_waits.announce_wait("the store", 120)
+    for wait in (of_another, _wait_for_sessions()):
+        assert "the other sessions" in wait.describe(time.monotonic())
+
+
+@pytest.mark.parametrize(("module", "repeated"), [("ansible.builtin.wait_for", False), ("timelock_info", True)])
+def test_a_task_of_timelocks_servers_gives_its_own_limit(module, repeated):
+    task = Task(module, repeated=repeated, has_own_limit=True)
+    assert task.read_limit({"timelock_server_wait_limit": "90"}.get) == 90
