@@ -4,3 +4,6 @@ minor_changes:
     A row of the status fits 120 columns, and says ``closed`` of a closed store. Each command stands below the table on
     a line of its own, and so does the lock. The JSON has the same keys and values as before.
   - Screens and reports point to a section of the manual by the path of its page in the installed collection.
+  - >-
+    Before the outage, the plan lists what it could not check and what would settle it, once for the whole fleet. The
+    JSON has that list in the new key ``unchecked``, and the report's sentences say what would settle each.

@@ -426,6 +426,20 @@ table:
   returned: success
   type: list
   elements: str
+unchecked:
+  description: What the plan cannot check. RV(table) has the same as lines of text.
+  returned: success
+  type: list
+  elements: dict
+  version_added: 1.2.0
+  contains:
+    text:
+      description: What is not checked, and what would settle it.
+      type: str
+    services:
+      description: The services of which that is true.
+      type: list
+      elements: str
 rehearsal_lines:
   description: Whether and when each service that is to be migrated was rehearsed, as lines of text.
   returned: success

@@ -28,6 +28,12 @@ from .nodes import FleetNode, Node, config_of
 from .outputs.instructions import no_command
 from .outputs.status import status_of, trouble
 from .outputs.table import format_diff_lines, format_plan_table, format_rehearsal_lines
+from .outputs.unchecked import (
+    TimelockSettings,
+    format_unchecked_lines,
+    list_unchecked_in_fleet,
+    without_unchecked_notes,
+)
 from .plan_file import SavedPlan, get_saved_service_plan
 from .procedures.rename import wrong_request
 from .procedures.repair import UNSUITABLE
@@ -54,6 +60,7 @@ class Settings(TypedDict, total=False):
     playing: list[str]
     servers: list[str]
     server_version: str | None
+    validate_certs: bool
     known_clients: list[str]
     kept: SavedPlan | None
     skip_refused: bool
@@ -115,7 +122,13 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
     planner = _ServicePlanner(nodes, stores, timelock, settings, playing)
     plans = {name: planner.plan_or_refuse(name)._replace(number=number) for number, name in enumerate(playing)}
     left_out = _list_left_out(plans, settings)
-    table = [*format_plan_table(plans, is_resume_or_abort=bool(settings.get("way_out"))), *words(planner.edges)]
+    of_timelock = TimelockSettings(
+        settings["servers"], settings["server_version"], settings.get("validate_certs", True)
+    )
+    unchecked = list_unchecked_in_fleet(plans, of_timelock)
+    shown = {name: without_unchecked_notes(plan) for name, plan in plans.items()}
+    table = format_plan_table(shown, is_resume_or_abort=bool(settings.get("way_out")))
+    table += [*words(planner.edges), *format_unchecked_lines(unchecked, plans)]
     return {
         "services": {name: plan.result() for name, plan in plans.items()},
         "servers": settings["servers"],
@@ -124,6 +137,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         "refused": bool(of_fleet) or _is_stopped_by_service(plans, left_out, settings),
         "left_out": left_out,
         "table": list(map(printable, table)),
+        "unchecked": unchecked,
         "rehearsal_lines": list(map(printable, format_rehearsal_lines(plans))),
         "diff_lines": format_diff_lines(plans),
         "depends": planner.edges,

@@ -39,6 +39,12 @@ _START_SECONDS = 120.0
 """For how long a node counts as starting, if its probe does not tell its atlasdb_start_timeout."""
 
 
+HEALTH_URL = "atlasdb_health_url"
+SERVICE_PORTS = "atlasdb_service_ports"
+READINESS_PROBE = "readinessProbe"
+"""The settings by which a run tells that a node serves."""
+
+
 class FleetNode(TypedDict, total=False):
     """A host of the group atlasdb_services, as fleet_plan takes it. The filter fleet_nodes makes it."""
 
@@ -223,6 +229,15 @@ class Node:
     def has_health_check(self) -> bool:
         """Whether anything asks the service itself if it is well."""
         return self.workload.get("is_probed", self.healthy is not None)
+
+    @property
+    def unset_probes(self) -> list[str]:
+        """The settings that the node lacks, and by which a run would tell that it serves."""
+        if not self.process.seen or self.has_health_check:
+            return []
+        if self.workload:
+            return [READINESS_PROBE]
+        return [HEALTH_URL] if self.is_verified or self.facts.get("ports") else [HEALTH_URL, SERVICE_PORTS]
 
     @property
     def is_verified(self) -> bool:

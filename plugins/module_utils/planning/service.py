@@ -45,6 +45,7 @@ from .checks.unlisted_nodes import find_nodes_elsewhere
 from .checks.workloads import add_recreate_advice, check_workloads
 from .confirmation import note_confirmed_down
 from .facts import Findings, OperatorRequest, ServiceFacts
+from .grouping import group_by_key
 from .node_state import NodeState
 from .nodes import HELD
 from .procedures import migrate, new_service, rehearsal, rename, repair, restore, rollback as reverse, server_list
@@ -186,6 +187,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         fresh_timestamp=service.fresh_timestamp,
         up={node.name: node.serving.is_up if node.process.seen else None for node in service.nodes},
         node_states={node.name: NodeState.from_node(node)._asdict() for node in service.nodes},
+        unset_probes=group_by_key((probe, node.name) for node in service.nodes for probe in node.unset_probes),
         rollback_needs=store_checks.list_rollback_prerequisites(service),
         down=service.is_down and not service.request.is_new,
         start_commands={node.name: node.probe.get("start_command") for node in service.nodes},

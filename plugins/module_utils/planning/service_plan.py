@@ -98,6 +98,8 @@ class ServicePlan(NamedTuple):
     """0.3.0: Whether a node is known to have served on TimeLock since the bound was last used."""
     node_states: Mapping[str, Mapping[str, Any]] = EMPTY_DICT
     """0.4.0: The fields of each node's node_state.NodeState."""
+    unset_probes: Mapping[str, Sequence[str]] = EMPTY_DICT
+    """1.2.0: For each setting by which a run tells that a node serves, the nodes that lack it."""
     shares_with: Sequence[str] = ()
     """0.4.0: The services that have another block in a runtime file of these nodes."""
     own_digests: Mapping[str, str | None] = EMPTY_DICT
@@ -365,6 +367,8 @@ class FleetPlan(TypedDict):
     """0.1.0: The services that may share their store with others."""
     table: list[str]
     """0.1.0: The plan as lines of text."""
+    unchecked: Sequence[Mapping[str, object]]
+    """1.2.0: What is not checked: see UncheckedInFleet in outputs/unchecked.py."""
     diff_lines: list[str]
     """0.1.0: The changes to the configuration files, as lines of text."""
     rehearsal_lines: list[str]

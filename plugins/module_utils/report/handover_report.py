@@ -13,6 +13,7 @@ from itertools import islice
 
 from ..findings import NODE_REACH
 from ..planning.outputs.document import REPORT, document
+from ..planning.outputs.unchecked import TimelockSettings, list_unchecked_in_fleet
 from ..planning.outputs.verdict import FAILED
 from ..planning.service_plan import ServicePlan, parse_service_plans
 from ..run import journal
@@ -20,7 +21,7 @@ from ..run.journal_line import JournalLine
 from . import folder
 from .history import history
 from .outcome import ends_of
-from .unchecked import unchecked
+from .unchecked import unchecked, update_from_run
 
 ARGUMENT_SPEC = {
     "directory": {"type": "path", "required": True},
@@ -58,15 +59,16 @@ def report_of(params: dict, made: str, by: dict) -> dict:
     services = {name: _as_tried(one, lines.get(name, [])) for name, one in params["plan"]["services"].items()}
     plan = {**params["plan"], "services": services}
     ended = ends_of(lines, plan["services"], params["directory"])
+    timelock = TimelockSettings(plan["servers"], params["server_version"], params["validate_certs"])
+    plans = parse_service_plans(services)
     ends = {}
     for name, end in params["verdict"]["services"].items():
         told = {**end, **ended[name], **history(lines[name], name)}
         # The journal ends before the last reading.
         told["outcome"] = FAILED if end["outcome"] == FAILED else told["outcome"]
-        ends[name] = {
-            **told,
-            "unchecked": unchecked(ServicePlan.from_result(services[name]), told, plan["servers"], params),
-        }
+        ends[name] = {**told, "unchecked": unchecked(plans[name], told, timelock)}
+        plans[name] = update_from_run(plans[name], told)
+    plan["unchecked"] = list_unchecked_in_fleet(plans, timelock)
     told = {key: params[key] for key in ("playbook", "server_version")}
     told["ended"] = params.get("ended") or made
     told["command"] = next((end.get("command") for end in ends.values() if end["outcome"] == FAILED), None)

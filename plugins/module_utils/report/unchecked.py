@@ -6,13 +6,13 @@
 
 from __future__ import annotations
 
-from ..findings import NOT_CHECKED_PREFIX, STORE_USE, UNCHECKED
+from ..planning.grouping import group_by_key
+from ..planning.nodes import HEALTH_URL, READINESS_PROBE, SERVICE_PORTS
+from ..planning.outputs.unchecked import TimelockSettings, list_unchecked
 from ..planning.outputs.verdict import FAILED
 from ..planning.procedure import OUTCOMES
 from ..planning.service_plan import ServicePlan
 from ..procedures.table import get_step_title, infer_procedure, list_procedure_steps
-from ..stores.clients.sessions import HOSTS, NODES
-from ..stores.opening import NONE, OFF, UNNAMED
 
 UNPROVABLE = (
     "That no unknown client was cut off from the database during both checks. If it reconnects, it issues timestamps "
@@ -24,86 +24,35 @@ UNPROVABLE = (
 )
 
 
-def unchecked(plan: ServicePlan, end: dict, servers: list, settings: dict) -> list:
-    """The omitted checks, as sentences.
-
-    ``plan`` is the service's plan, ``end`` its outcome with its history, and ``servers`` TimeLock's URLs. ``settings``
-    has ``server_version`` (TimeLock's, or None) and ``validate_certs``.
-    """
+def unchecked(plan: ServicePlan, end: dict, timelock: TimelockSettings) -> list:
+    """The omitted checks, as sentences. ``plan`` is the service's plan, and ``end`` its outcome with its history."""
     if not end["steps"]:
         touched = end["outcome"] in (*OUTCOMES, FAILED) and not end["already"]
         return [_NOT_WRITTEN] if touched else []
-    of_service = [*_of_clients(plan), *_of_numbers(end), *_of_nodes(end), *_of_store(plan), *_of_notes(plan)]
-    return [*of_service, *_of_timelock(servers, settings), *_not_reached(plan.todo, end)]
+    found = [one.text for one in list_unchecked(update_from_run(plan, end), timelock)]
+    return [*found, *_not_reached(plan.todo, end)]
 
 
 _NOT_WRITTEN = "Unknown: this page is made from the run's journal, which has no entry for this service."
 
 
-def _of_clients(plan: ServicePlan) -> list:
-    view = plan.view
-    found = list(view.get("unseen") or [])
-    if view.get("kind") == NODES:
-        found.append("Whether a client runs on any other host: only the nodes' own hosts were checked.")
-    if view.get("kind") == HOSTS:
-        found.append("Whether a client of this service runs on a host of another service, or of a known client.")
-    if view.get("pooler", {}).get("idle"):
-        found.append("Which clients are connected to the pooler: the run has not queried it.")
-    return found
+def update_from_run(plan: ServicePlan, end: dict) -> ServicePlan:
+    """Return the ``plan`` with what the run has seen since: the store's numbers, and the new processes."""
+    if any(step["step"] == "read" for step in end["steps"]):
+        plan = plan._replace(corroboration=end["witnesses"])
+    last_proofs = {proof["node"]: proof for proof in end["proofs"] if proof["kind"] == "serving"}
+    if not last_proofs:
+        return plan
+    unset = ((probe, node) for node, proof in sorted(last_proofs.items()) for probe in _list_unset_probes(proof))
+    return plan._replace(unset_probes=group_by_key(unset))
 
 
-def _of_numbers(end: dict) -> list:
-    read = "read" in [step["step"] for step in end["steps"]]
-    if not read or end["witnesses"]:
+def _list_unset_probes(proof: dict) -> list[str]:
+    if proof.get("health"):
         return []
-    return ["Whether the bound is plausible: the store has no other timestamp to compare it with (table _punch)."]
-
-
-def _of_nodes(end: dict) -> list:
-    found = []
-    serving = [proof for proof in end["proofs"] if proof["kind"] == "serving"]
-    of_pods = [proof for proof in serving if any(str(pid).startswith("pod/") for pid in proof.get("pids") or [])]
-    on_hosts = [proof for proof in serving if proof not in of_pods]
-    for proofs, key, what in (
-        (on_hosts, "health", "are healthy: atlasdb_health_url"),
-        ([proof for proof in on_hosts if not proof.get("answered")], "listening", "listen: atlasdb_service_ports"),
-        (of_pods, "health", "are healthy: the container's readinessProbe"),
-    ):
-        names = sorted({proof["node"] for proof in proofs if not proof.get(key)})
-        if names:
-            found.append(f"Whether {', '.join(names)} {what} is not set.")
-    return found
-
-
-_UNVERIFIED = {
-    UNNAMED: "its certificate's issuer was verified, but not its host name. The service does the same",
-    OFF: "validate_certs of its connection is off",
-    NONE: "the connection requests no certificate",
-}
-
-
-def _of_store(plan: ServicePlan) -> list:
-    why, unseen = _UNVERIFIED.get(plan.trust), plan.use_unseen
-    found = [f"The store's identity: {why}."] if why else []
-    return found + ([f"Whether the running service writes to the store that was read. {unseen}"] if unseen else [])
-
-
-def _of_notes(plan: ServicePlan) -> list:
-    # _of_store has the note on the store's use.
-    notes = [note for note in plan.notes_as_findings if not (plan.use_unseen and note.concerns == STORE_USE)]
-    said = [note.found[len(NOT_CHECKED_PREFIX) :] for note in notes if note.kind is UNCHECKED]
-    return [f"{one[0].upper()}{one[1:].rstrip('.')}." for one in said]
-
-
-def _of_timelock(servers: list, settings: dict) -> list:
-    found = []
-    if not settings["server_version"]:
-        found.append("TimeLock's version: the servers do not report it, and timelock_server_version is not set.")
-    if any(server.startswith("http:") for server in servers):
-        found.append("The TimeLock servers' identity: the run uses plain http.")
-    elif not settings["validate_certs"]:
-        found.append("The TimeLock servers' identity: timelock_validate_certs is off.")
-    return found
+    if any(str(pid).startswith("pod/") for pid in proof.get("pids") or []):
+        return [READINESS_PROBE]
+    return [HEALTH_URL] if proof.get("answered") or proof.get("listening") else [HEALTH_URL, SERVICE_PORTS]
 
 
 def _not_reached(todo: str, end: dict) -> list:

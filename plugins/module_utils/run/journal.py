@@ -68,7 +68,7 @@ _TOLD_OF_A_PROOF: Final = (
     "kind", "node", "seen_before", "detail", "fresh_timestamp", "listening", "health", "timelock",
 )  # fmt: skip
 
-_NOT_TOLD_OF_A_PLAN = ("table", "diff_lines", "changed", "boot_id", "invocation")
+_NOT_TOLD_OF_A_PLAN = ("table", "unchecked", "diff_lines", "changed", "boot_id", "invocation")
 
 SETTINGS: Final = ("playbook", "server_version", "validate_certs")
 

@@ -173,7 +173,7 @@ def test_a_unit_that_renders_its_file_is_called_that_with_its_journal_by_the_run
 
 
 def test_a_container_on_a_bridge_and_a_program_of_supervisord_are_migrated(story, tmp_path):
-    assert "not checked: on orders-1" not in story.killed.output, "its container was not looked into"
+    assert "Check yourself that the service can connect" not in story.killed.output, "its container was not looked into"
     fleet = HostFleet(story.fleet.lab, tmp_path, [story.fleet.lab.services[name] for name in SUPERVISED])
     fleet.assert_migrated()
 

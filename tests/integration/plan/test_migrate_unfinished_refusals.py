@@ -211,7 +211,7 @@ def test_a_service_that_was_moved_by_another_table_than_its_own_is_an_alarm_that
     services.set(atlasdb_kvs_overrides={"search_path": "old"})
     run = services.play("migrate.yml")
     assert run.ok, run.tail
-    assert "not checked: whether the service really uses the database" in run.output
+    assert "Whether the running service writes to the store that was read" in run.output
     services.write()
     services.load(0)
     status = services.refused(playbook="status.yml", asked=(service.name,))

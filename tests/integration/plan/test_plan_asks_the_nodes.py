@@ -45,7 +45,8 @@ def test_the_advice_on_keytools_default_store_leads_to_a_service_that_serves_wit
         type_keytool_line(reason)
         mended = tmp_path / "trust.jks"
         assert f"Set trustStorePath in timelock_client_ssl to {mended}," in reason
-        assert "note:" not in services.migrate(*_trusting(mended)).output
+        output = services.migrate(*_trusting(mended)).output
+        assert "note:" not in output and "Check yourself that the service can connect" not in output
         services.assert_migrated()
 
         # A new list leaves the node its own trust store, whatever the inventory names.

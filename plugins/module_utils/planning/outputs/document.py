@@ -55,6 +55,7 @@ def document(
         services[name].update(end=end, note_kinds=plan["services"][name].get("note_kinds", []))
     fleet = {key: plan[key] for key in FLEET}
     fleet["refusals"] = [_refusal(refusal) for refusal in fleet["refusals"]]
+    fleet["unchecked"] = plan.get("unchecked", [])
     expected = plan.get("expected", {})
     known = expected.get("run_seconds") is not None
     fleet["expected"] = {key: expected[key] for key in ("outage_seconds", "run_seconds")} if known else None

@@ -42,7 +42,7 @@ from .route import (
 
 POOLERS_OPTION = "timelock_kvs_poolers"
 UNLISTED_POOLER_NOTE = build_unchecked_note(
-    f"idle clients behind a connection pooler. If this database has one, list it in {POOLERS_OPTION}, or use a fence.",
+    f"idle clients behind a connection pooler. If there is one, list it in {POOLERS_OPTION}, or use a fence.",
     WHOLE_FLEET,
 )
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.unchecked import TimelockSettings
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import history
@@ -20,12 +21,12 @@ def found(lines=None, plan=None, servers=None, **more):
     service = {**runs.plan()["services"]["orders"], **(plan or {})}
     settings = {**KNOWN, **{key: more.pop(key) for key in list(more) if key in KNOWN}}
     end = {**runs.end(**more), **history(runs.lines() if lines is None else lines, "orders")}
-    return unchecked(ServicePlan.from_result(service), end, SERVERS if servers is None else servers, settings)
+    return unchecked(ServicePlan.from_result(service), end, TimelockSettings(servers or SERVERS, **settings))
 
 
-def without(key):
+def without(*keys):
     return [
-        {**line, "proofs": [{k: v for k, v in proof.items() if k != key} for proof in line.get("proofs", [])]}
+        {**line, "proofs": [{k: v for k, v in proof.items() if k not in keys} for proof in line.get("proofs", [])]}
         for line in runs.lines()
     ]
 
@@ -37,14 +38,14 @@ def without(key):
         ({"validate_certs": False}, "timelock_validate_certs is off"),
         ({"servers": ["http://tl-1:8421"]}, "plain http"),
         ({"plan": {"trust": "off"}}, "validate_certs of its connection"),
-        ({"plan": {"trust": "none"}}, "requests no certificate"),
+        ({"plan": {"trust": "none"}}, "no certificate is verified"),
         ({"plan": {"view": {"kind": "nodes", "unseen": []}}}, "any other host"),
         (
             {"plan": {"view": {"kind": "hosts", "unseen": ["cassandra-2 was not looked at."]}}},
             "cassandra-2 was not looked",
         ),
-        ({"lines": without("health")}, "orders-1, orders-2, orders-3 are healthy: atlasdb_health_url is not set"),
-        ({"lines": without("listening")}, "listen: atlasdb_service_ports is not set"),
+        ({"lines": without("health")}, "nodes are healthy. Set atlasdb_health_url"),
+        ({"lines": without("health", "listening")}, "nodes listen. Set atlasdb_service_ports"),
         ({"lines": [{**line, "corroboration": []} for line in runs.lines()]}, "_punch"),
     ],
 )
@@ -52,16 +53,16 @@ def test_what_a_run_could_not_look_at_is_said(options, words):
     assert [sentence for sentence in found(**options) if words in sentence] and found() == []
 
 
-@pytest.mark.parametrize(("lacks", "words"), [("listening", []), ("health", ["the container's readinessProbe"])])
+@pytest.mark.parametrize(("lacks", "words"), [("listening", []), ("health", ["Give the container a readinessProbe."])])
 def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, words):
     pods = {"pids": ["pod/orders-0"]}
     lines = [{**line, "proofs": [{**proof, **pods} for proof in line["proofs"]]} for line in without(lacks)]
-    assert [sentence.partition(": ")[2].removesuffix(" is not set.") for sentence in found(lines)] == words
+    assert [sentence.partition(". ")[2] for sentence in found(lines)] == words
 
 
 def test_a_run_that_failed_says_which_steps_it_did_not_reach():
     failure = {"step": "stop", "code": "node-still-running", "msg": "It runs."}
-    (sentence,) = found(lines=runs.lines()[:9], failure=failure, outcome="failed")
+    (sentence,) = found(runs.lines()[:9], {"corroboration": [{"number": 7}]}, failure=failure, outcome="failed")
     assert [get_step_title(step) in sentence for step in ("stop", "read", "report")] == [False, True, True]
 
 
