@@ -244,7 +244,7 @@ CODES = {
     "port-still-open": "As root on the node, find the process that listens on that port with ss -tlnp, and stop it.",
     "kvs-client-waiting": (
         "Find the process that logs 'Failed to initialize TimeLockMigrator', also on hosts and in pods that are not in"
-        " the inventory. Stop it, or restart it with its embedded file: it keeps waiting if only its file changes."
+        " the inventory. Stop it: it keeps waiting if only its file changes."
     ),
     "kvs-session-open": (
         "As root on the machine with that address, find the process with ss -tnp. If it is a client of this service,"
@@ -290,7 +290,8 @@ CODES = {
     ),
     "migration-by-hand": (
         "Start no node yet. If one may have served on TimeLock, see 'Files for TimeLock, and an active store' in the"
-        " manual. Otherwise give each node the configuration file that it had before, and start them."
+        " manual. Otherwise give each node the configuration file that it had before. Start a node only when the"
+        " status says so."
     ),
     "migration-unsuitable": "Set timelock_migration to manual, the default: the run then migrates the store itself.",
     "migration-not-done": (

@@ -99,8 +99,8 @@ def build_store_notes(store: StoreReading, changes: Mapping[str, Any], guard: Gu
 
     They come from a reading, and never from what the run meant to write.
     """
-    if not store.is_live:
-        return {}  # A run records the number of an invalidation before it makes it, as the final bound.
+    if store.fault:
+        return {}  # Its number may be no bound at all.
     notes: dict[str, Any] = {"seen_bound": str(max(store.number, store.recorded_bound))}
     ends_run = changes.get("unfinished") is False
     if ends_run and store.is_closed:

@@ -94,8 +94,12 @@ def can_read_highest(service: ServiceFacts) -> bool:
     if not count_lost_runs(service):
         is_in_store = service.store_reading.witnesses or has_number_of_repair(service)
         return bool(is_in_store) or (is_in_namespace and not is_embedded(service))
-    # Only the nodes know where the lost runs have left the service.
-    return is_in_namespace and all(
+    return is_in_namespace and _did_lost_runs_end_on_timelock(service)
+
+
+def _did_lost_runs_end_on_timelock(service: ServiceFacts) -> bool:
+    """Return whether the runs that the record lacks have left the nodes where their files say. Only the nodes know."""
+    return all(
         node.probe.get("as_switched") or node.switched.get("was_migration") or node.serves_on_timelock
         for node in service.readable_nodes
         if node.obeyed_epoch > service.record.epoch
@@ -114,6 +118,14 @@ def find_safe_number(service: ServiceFacts, named: int) -> int:
     return highest + LEAP * (1 + count_lost_runs(service) + age // _MILLISECONDS_OF_A_LEAP)
 
 
+def _lacks_only_record(service: ServiceFacts) -> bool:
+    """Return whether somebody seems to have dropped the record of a migrated service, and to have restored nothing."""
+    if not service.is_bound_invalidated or service.record.document:
+        return False
+    # If a lost run was a rollback, store and files are from before it, and TimeLock is below the embedded timestamps.
+    return any(node.serves_on_timelock for node in service.nodes) or _did_lost_runs_end_on_timelock(service)
+
+
 def choose_repair(service: ServiceFacts) -> str | None:
     """Return the repair that the service needs; None if it needs none, or if only a person can tell."""
     if service.store_state is None or not service.readable_nodes or service.is_locked_by_live_run:
@@ -122,9 +134,7 @@ def choose_repair(service: ServiceFacts) -> str | None:
     may_use_bound = count_lost_runs(service) or not list_namespaces(service.sources.used)
     if is_embedded(service) and is_bound_too_low(service) and may_use_bound:
         return RAISE
-    # Somebody may have dropped the record of a migrated service on purpose.
-    is_as_left = service.is_bound_invalidated and not service.record.document
-    if service.all_configs_use_timelock and lacks_invalidation(service) and not is_as_left:
+    if service.all_configs_use_timelock and lacks_invalidation(service) and not _lacks_only_record(service):
         was_there = is_restored or not service.no_run_left_it_on_timelock
         serves = any(node.serves_on_timelock for node in service.nodes)
         if (was_there or (serves and service.is_bound_live)) and not has_run_to_finish(service):

@@ -11,14 +11,18 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ..gate.restores import OLDER_STORE_CODE, find_sign_of_restore
+from ..gate.restores import OLDER_STORE_CODE, check_store_not_restored, find_sign_of_restore
 from ..gate.starts import OLDER_STORE, check_source_in_use
+from ..readings import Observations
 from ..refusal import Refusal
 from ..sources import EMBEDDED
 from .checks.second_service import find_second_timestamp_service
 from .checks.wall_clock_checks import has_served_on_this_store
 from .facts import ServiceFacts
 from .restored_backup import check_restore_is_settled
+
+ASK_STATUS = "Start a node only when the status says so."
+"""The sentence for advice after which a start may be safe, while the gate cannot say so yet."""
 
 _AWAIT_PUNCH = (
     "Check the status again in two minutes. If the database has every commit of the former one, as after a move, give"
@@ -33,16 +37,33 @@ def check_start_by_hand(service: ServiceFacts, names: Collection[str]) -> Refusa
     for source in sorted({service.readings[name].source or EMBEDDED for name in names}):
         if refusal := check_source_in_use(service.sources, service.store_reading, service.readings, source):
             return refusal
-        if source == EMBEDDED and (refusal := _check_embedded_start(service)):
+        if source != EMBEDDED:
+            continue
+        if refusal := check_restore_is_settled(service) or _check_other_clients_and_punches(service):
             return refusal
     return None
 
 
-def _check_embedded_start(service: ServiceFacts) -> Refusal | None:
+def offer_start_after_edit(service: ServiceFacts, offer: str) -> str:
+    """Return the ``offer`` of a start for advice that gives nodes their embedded file; or a sentence in its place.
+
+    The gate is asked about the time after that edit. The advice must make sure that no node has served on TimeLock.
+    """
+    edited = [node.name for node in service.readable_nodes]
+    sources = service.sources.with_nodes(edited, EMBEDDED)._replace(used=[EMBEDDED])
+    readings = {**service.readings}
+    for node in service.readable_nodes:
+        serves_embedded = node.serves and (node.runs_old or node.timelock_use.may_use_former_file)
+        readings[node.name] = node.reading._replace(source=EMBEDDED, serves=serves_embedded)
+
+    store, seen = service.store_reading, Observations(readings, accept_identity=service.request.accept_identity)
+    refusal = check_source_in_use(sources, store, readings, EMBEDDED) or check_store_not_restored(store, seen)
+    return ASK_STATUS if refusal or _check_other_clients_and_punches(service) else offer
+
+
+def _check_other_clients_and_punches(service: ServiceFacts) -> Refusal | None:
     if second_service := find_second_timestamp_service(service):
         return second_service[0]
-    if restored := check_restore_is_settled(service):
-        return restored
 
     # The gate takes any node that serves as a proof of the store, since a run reads the punches again after its stop.
     # A start by hand has no second reading, and the node may be serving from a block that the store has lost.

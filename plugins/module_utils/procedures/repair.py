@@ -75,6 +75,7 @@ def repair_invalidate(caller: StepModuleCaller, inputs: StepInput) -> Invalidati
         offline_proofs=[sessions] if sessions else [], timelock_proof=inputs.forwarded.timelock_proof,
         accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
+    record_nodes(caller, inputs, {})  # The store may have got a higher number, which the gate reads and records.
     return InvalidationResult(accepted_unproven=invalidated["accepted_unproven"])
 
 

@@ -233,7 +233,7 @@ class RecordedRunState(TypedDict, total=False):
     numbers: HighestSeenTimestamps
     """The timestamps that runs have seen. Since 0.1.0."""
     seen_bound: str
-    """The highest live bound that a run has read. It covers each that a run has written and read back. Since 1.2.0."""
+    """The highest bound that a run has read, live or invalidated, also after writing it. Since 1.2.0."""
     own_migration: bool
     """Whether a node was allowed to invalidate the store itself, and may still do so. Since 0.1.0."""
     sides: NodeTimestampSources

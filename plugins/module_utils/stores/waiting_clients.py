@@ -150,7 +150,7 @@ def _require_no_silent_client(store: Store, clients: Clients, writers: int) -> N
     addresses = sorted({one.get("address", "") for one in own})
     if len(addresses) > writers:
         expected = f"clients are connected from {', '.join(address or 'a hidden address' for address in addresses)}"
-        do = "Stop each client that does not serve, or restart it with its embedded configuration file."
+        do = "Stop each client that does not serve."
     else:
         record = store.record()
         nodes = clients.nodes or (record.document.get("nodes") if record else None) or ()
@@ -158,8 +158,8 @@ def _require_no_silent_client(store: Store, clients: Clients, writers: int) -> N
             return
         expected = f"the service has the nodes {', '.join(nodes)}"
         do = (
-            "Restart each node that does not serve, with its embedded configuration file. Or check on its host that it"
-            " has no process, and list only the running nodes in the task's option nodes."
+            "Stop each node that does not serve, and check on its host that it has no process. In a task of your own,"
+            " list only the running nodes in the option nodes."
         )
     found = (
         f"The store stays closed, because a client may be waiting to migrate it. In {clients.idle_seconds:.0f} s,"

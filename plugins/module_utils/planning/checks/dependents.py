@@ -108,7 +108,7 @@ def _order(provider: str, others: list, number: int | None) -> str:
     return (
         f"In this order: stop {provider} and {names}; read {bound} again; fast-forward the namespace of each of "
         f"{names} on TimeLock to at least that bound (timelock_fast_forward); configure {names} for TimeLock, and "
-        f"start them; start {provider} with its unchanged configuration, and migrate it."
+        f"start them; start {provider} with its unchanged configuration when the status says so, and migrate it."
     )
 
 

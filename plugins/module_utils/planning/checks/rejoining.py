@@ -16,6 +16,7 @@ from ...readings import NOT_READ
 from ...voters import LeaderBlock, is_loopback
 from ..facts import ServiceFacts
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
+from ..start_by_hand import offer_start_after_edit
 
 SEE_LEADER_BLOCKS = "see 'Change the leader blocks' in the manual"
 
@@ -60,7 +61,10 @@ def advise_on_joining_embedded_nodes(service: ServiceFacts, node: Node) -> str |
     if node.hold:
         steps.append(_DELETE_MARKER)
     # An unfinished run starts the node, and asks the gate first. No run starts a node of an embedded service at rest.
-    steps.append(_DO_NOT_START if service.record.has_unfinished_run else "Then restart it.")
+    if service.record.has_unfinished_run:
+        steps.append(_DO_NOT_START)
+    else:
+        steps.append(offer_start_after_edit(service, "Then restart it."))
     return _advise_on_place(service, node, models, steps)
 
 

@@ -17,6 +17,7 @@ from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from ..service_state import ServiceState
+from ..start_by_hand import ASK_STATUS, offer_start_after_edit
 from ..timelock_use import TimelockUse
 from .closed_store import find_unrecorded_invalidation, is_closed_mid_rollback, was_timelock_blocked_since_rollback
 from .configuration_checks import is_on_another_timelock
@@ -46,7 +47,7 @@ def check_restarted_since_switch(service: ServiceFacts, _action_plan: ActionPlan
     return refusals
 
 
-RESTART_ADVICE = "Stop it now: it may still issue embedded timestamps. Start it again once its process is gone."
+RESTART_ADVICE = f"Stop it now: it may still issue embedded timestamps. {ASK_STATUS}"
 
 
 def _list_nodes_with_timelock_file(service: ServiceFacts) -> list[Node]:
@@ -136,7 +137,8 @@ def _advise_on_closed_store(service: ServiceFacts) -> str:
     missed = [node for node in hosts if node.obeyed_epoch < last_run]
     if missed and (steps := advise_on_joining_embedded_nodes(service, missed[0])):
         return f"A run has closed the store, so {missed[0].name} cannot serve with this file. {steps}"
-    return _CLOSED_STORE_ADVICE
+    restart = offer_start_after_edit(service, "Then restart each node that does not serve.")
+    return f"{_CLOSED_STORE_ADVICE} {restart}"
 
 
 def report_lost_store_invalidation(service: ServiceFacts) -> list[Refusal]:
@@ -181,9 +183,10 @@ def _refuse_unrestarted_nodes(service: ServiceFacts, names: list[str]) -> Refusa
         return Refusal("node-on-old-service", f"{found}.", _STOP_UNTIL_INVALIDATED_ADVICE)
     found += ": it still uses embedded timestamps."
     unused = _may_never_have_used_timelock(service) and _timelock_lacks_namespace(service)
-    return Refusal(
-        "node-on-old-service", found, _RESTORE_CONFIG_ADVICE if unused else f"Stop it. {_CHECK_IF_SERVED_ADVICE}"
-    )
+    if not unused:
+        return Refusal("node-on-old-service", found, f"Stop it. {_CHECK_IF_SERVED_ADVICE}")
+    start = offer_start_after_edit(service, "Then start those that are down.")
+    return Refusal("node-on-old-service", found, f"{_RESTORE_CONFIG_ADVICE} {start}")
 
 
 def _refuse_active_store(service: ServiceFacts) -> Refusal | None:
@@ -239,8 +242,8 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
 
 _CLOSED_STORE_ADVICE = (
     "A run has closed the store, so a node that starts with this file does not serve. Processes that started "
-    "earlier can keep running. Give these nodes their embedded file again, also in whatever deploys it. Then restart "
-    "each node that does not serve: with initializeAsync it stays up, and waits to migrate the store."
+    "earlier can keep running. Give these nodes their embedded file again, also in whatever deploys it. With "
+    "initializeAsync, a node that does not serve stays up and waits to migrate the store, until it is stopped."
 )
 _LOST_INVALIDATION_ADVICE = (
     "Start nothing. The store still has the final bound, so no client has used it since the migration. Check on every "
@@ -248,21 +251,21 @@ _LOST_INVALIDATION_ADVICE = (
 )
 _STOP_UNTIL_INVALIDATED_ADVICE = (
     "Stop it now: it may still issue embedded timestamps. The store has become active again: follow 'Somebody restored "
-    "a backup' in the manual. Start the node, with its current file, only after the store is invalidated again."
+    f"a backup' in the manual. The node must stay down until the store is invalidated again. {ASK_STATUS}"
 )
 _RESTORE_CONFIG_ADVICE = (
     "Do not restart these nodes with this configuration: they would use TimeLock while the store is active. Give each "
-    "node its previous file. Leave running nodes alone, and then start those that are down."
+    "node its previous file. Leave running nodes alone."
 )
 _MIXED_CONFIGS_ADVICE = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store. The "
     "others can keep running. Read the service's log on these nodes. If none has served on TimeLock with this file, "
-    "give each its own former file, and only then start it. Do not copy another node's file: both nodes could become "
-    "leader. Otherwise stop the service, and see 'Nodes use both sources' in the manual."
+    "give each its own former file. Do not copy another node's file: both nodes could become leader. Otherwise stop "
+    f"the service, and see 'Nodes use both sources' in the manual. {ASK_STATUS}"
 )
 _CHECK_IF_SERVED_ADVICE = (
     "Check in the nodes' logs whether one has served on TimeLock with this file. If none has, and none runs, give each "
-    "its previous file, and start them. If one has, see 'Files for TimeLock, and an active store' in the manual."
+    f"its previous file. If one has, see 'Files for TimeLock, and an active store' in the manual. {ASK_STATUS}"
 )
 _STOP_ALL_ADVICE = (
     "Stop every node now, and start none: TimeLock may repeat timestamps that embedded nodes have issued. See "

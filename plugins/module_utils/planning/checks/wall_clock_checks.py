@@ -379,7 +379,7 @@ def note_punches_of_waiting_nodes(service: ServiceFacts) -> Findings:
     found = (
         "since the rollback, a client has recorded timestamps from TimeLock in the table _punch, last at "
         f"{_format_utc(aside[-1]['at'])}. They rise as slowly as on a node that waits and does not serve, so they do "
-        "not count as going back. If such a node still runs, restart it with its embedded file"
+        "not count as going back. If such a node still runs, stop it, and give it its embedded file"
     )
     return [build_note(found)]
 
