@@ -13,6 +13,7 @@ from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.actions.preload import preload_plugins
+from ..plugin_utils.inventory.option_types import read_option
 from ..plugin_utils.output.call_secrets import mask_secrets_in_result
 
 preload_plugins()
@@ -27,7 +28,9 @@ class ActionModule(OperationAction):
         if known := options.get("known"):
             hostvars, names = task_vars["hostvars"], known.get("nodes", ())
             nodes: list[Any] = [hostvars.raw_get(name) if name in hostvars else {} for name in names]
-            return handover_step(options, self.caller(task_vars), gather_readings(known, nodes) if nodes else None)
+            adopts = all(name in hostvars and read_option(hostvars[name], "timelock_adopt_namespace") for name in names)
+            readings = gather_readings({"adopt_namespace": adopts, **known}, nodes) if nodes else None
+            return handover_step(options, self.caller(task_vars), readings)
         if not isinstance(task_vars.get("timelock_settings"), dict):
             do = "Set the module's option 'known', or run one of the collection's playbooks."
             return Refusal("inventory-vars-invalid", "handover_step was called outside a run.", do).result()

@@ -23,7 +23,7 @@ from ..run.operation import Result
 from ..snapshot import NodeSnapshot
 from ..stores.clients.poolers import POOLER_GROUP as POOLERS, HostSocketSnapshot
 from ..stores.clients.sessions import HOSTS, View, list_gaps
-from ..typed_values import to_boolean, to_number
+from ..typed_values import to_number
 from .results import (
     NODE_RESULT_NAMES,
     RESULT_CLASSES,
@@ -49,6 +49,8 @@ class RoleSettings(TypedDict, total=False):
     procedure: str | None
     view: View
     other_clients: list[str]
+    adopt_namespace: bool
+    """The plan has checked that the nodes agree in it. Their own variables are not templated here."""
     start_together: bool
     session_wait: float
     quiet_seconds: float
@@ -80,16 +82,16 @@ def gather_readings(settings: RoleSettings, nodes: Sequence[HostVariables]) -> R
     """Return what the gate must know of the ``nodes``: their readings and hosts, and which are confirmed to be down."""
     by_name = dict(zip(settings["nodes"], nodes))
     named = (node.get("timelock_settings", settings).get("confirmed_down") for node in nodes)
+    adopts = settings.get("adopt_namespace", False)
     return {
-        "readings": {name: _read_node(name, node) for name, node in by_name.items()},
+        "readings": {name: _read_node(name, node, adopts) for name, node in by_name.items()},
         "hosts": {name: node.get("ansible_host", name) for name, node in by_name.items()},
         "confirmed_down": sorted({name for given in named for name in parse_node_names(given)}),
     }
 
 
-def _read_node(name: str, variables: HostVariables) -> Result:
+def _read_node(name: str, variables: HostVariables, adopts: bool) -> Result:
     host = "localhost" if is_local_connection(variables) else str(variables.get("ansible_host", name))
-    adopts = to_boolean(variables.get("timelock_adopt_namespace"), default=False)
     node = Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host, "adopt_namespace": adopts})
     return node.reading._asdict()
 

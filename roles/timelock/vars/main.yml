@@ -93,6 +93,7 @@ timelock_settings: >-
     'accept_unproven': timelock_accept_unproven or none,
     'accept_identity': timelock_accept_identity or none,
     'confirmed_down': timelock_confirmed_down,
+    'adopt_namespace': 'timelock_adopt_namespace' | atlasdb.timelock.typed,
     'repair_action': timelock_asked_repair or none,
     'highest_issued': timelock_highest_issued | string if timelock_is_lost else none,
     'session_wait': 'timelock_session_wait' | atlasdb.timelock.typed,

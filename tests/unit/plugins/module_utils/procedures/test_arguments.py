@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import (
     build_node_results,
     build_service_context,
+    gather_readings,
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -46,6 +47,13 @@ def prepared(seen=NODES, **plan):
 )
 def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, coordinator, seconds):
     assert build_service_context(SETTINGS | settings, [coordinator, {}, {}])["quiet_wait"] == seconds
+
+
+@pytest.mark.parametrize("adopts", [True, False])
+def test_the_gate_gets_the_services_word_on_its_namespace_and_not_another_nodes_template(adopts):
+    nodes = [{"atlasdb_look": fleets.look(number), "timelock_adopt_namespace": "{{ is_sure }}"} for number in (1, 2)]
+    readings = gather_readings({"nodes": ["orders-1", "orders-2"], "adopt_namespace": adopts}, nodes)["readings"]
+    assert [reading["is_adopted"] for reading in readings.values()] == [adopts, adopts]
 
 
 def test_sessions_of_nodes_that_serve_again_are_not_waited_for():
