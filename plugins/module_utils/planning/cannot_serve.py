@@ -14,10 +14,10 @@ from dataclasses import replace
 from datetime import datetime
 
 from ..node.failed_start.kinds import NOT_SERVING
-from ..node.files.switching import REVERSED
+from ..node.files.switching import PUT_BACK, REVERSED
 from ..run import journal
 from ..snapshot import NodeInfo
-from .checks.closed_store import is_closed_to_timelock_starts
+from .checks.closed_store import is_closed_to_timelock_starts, may_be_closed_on_request
 from .facts import ServiceFacts
 from .nodes import EMBEDDED_MODES, TIMELOCK, Node
 
@@ -36,8 +36,8 @@ def _find_obstacle(service: ServiceFacts, node: Node) -> str | None:
     replaced = node.workload.get("replaced")
     if node.process.older_than_file or (replaced and (replaced["earlier"] or replaced["serving"])):
         return None  # nothing tells which file it has read
-    if node.mode == TIMELOCK and node.switched.get("how") == REVERSED and is_closed_to_timelock_starts(service):
-        return "it has started with a file for TimeLock, but a rollback has closed the store"
+    if node.mode == TIMELOCK and is_closed_to_timelock_starts(service) and _was_stopped_for_closing(service, node):
+        return "it has started with a file for TimeLock, but a run has closed the store"
     if node.mode not in EMBEDDED_MODES:
         return None
     if service.is_bound_invalidated and _began_after_invalidation(service, node):
@@ -49,6 +49,12 @@ def _find_obstacle(service: ServiceFacts, node: Node) -> str | None:
     if voters < quorum:
         return f"it has no leader: only {voters} of the {quorum} nodes that an election needs are running"
     return None
+
+
+def _was_stopped_for_closing(service: ServiceFacts, node: Node) -> bool:
+    """Return whether the run that closed the store had stopped the node, so that its process is younger than that."""
+    how = node.switched.get("how")
+    return how == REVERSED or (how == PUT_BACK and may_be_closed_on_request(service))
 
 
 def _began_after_invalidation(service: ServiceFacts, node: Node) -> bool:

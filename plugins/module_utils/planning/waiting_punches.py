@@ -5,8 +5,9 @@
 """Tells the punches of a node that waits on a closed store from those of a client whose timestamps went back.
 
 A node that starts with a file for TimeLock and ``initializeAsync`` gives its application no timestamp. But once a
-minute it takes one from TimeLock and writes it into ``_punch``. TimeLock goes on where the rollback has left it, so
-that timestamp lies in the range that the rollback has skipped. A client that serves takes many between two punches.
+minute it takes one from TimeLock and writes it into ``_punch``. A client that serves takes many between two punches.
+After a rollback, that timestamp lies in the range that the rollback has skipped, which stays on record. While the store
+is closed, closed_store_punches.py finds the others.
 """
 
 from __future__ import annotations
@@ -15,12 +16,9 @@ from dataclasses import replace
 
 from ..stores.punch import ROWS_PER_LOOKUP
 from .checks.client_migration import AUTOMATED, unsuitable
+from .closed_store_punches import find_punches_of_waiting_nodes, shows_use
 from .facts import ServiceFacts
 from .store_snapshot import PunchedTimestamp, PunchHistory
-
-_MINUTE_MS = 60_000
-_TAKEN_BY_PLANS = 10
-"""How many timestamps a minute are put down to plans and to the status, each of which takes one."""
 
 
 def set_aside_waiting_punches(service: ServiceFacts) -> ServiceFacts:
@@ -33,19 +31,21 @@ def set_aside_waiting_punches(service: ServiceFacts) -> ServiceFacts:
     if not history or not ranges or any(unsuitable(AUTOMATED, node.config) for node in service.readable_nodes):
         return service
     rows, before = history.get("of_servers", []), history.get("before", [])
-    by_date = {punch["at"]: punch for punch in (*before, *history["punches"], *rows)}
+    by_date = {punch["at"]: punch for punch in (*before, *history["punches"], *history.get("of_embedded", []), *rows)}
     served_since = _find_since_when_nodes_serve_on_timelock(service, history)
-    aside = [
-        punch
-        for at, punch in sorted(by_date.items())
-        if at < served_since and any(int(low) < punch["timestamp"] <= int(high) for low, high in ranges)
-    ]
-    if not aside or _shows_use(aside, service.replica_count):
+    known = [punch for at, punch in sorted(by_date.items()) if at < served_since]
+    skipped = [punch for punch in known if any(int(low) < punch["timestamp"] <= int(high) for low, high in ranges)]
+    if shows_use(skipped, service.replica_count):
         return service
-    dates = {punch["at"] for punch in aside}
+    dates = {punch["at"] for punch in (*skipped, *find_punches_of_waiting_nodes(service, history, known))}
+    if not dates:
+        return service
+    aside = [by_date[at] for at in sorted(dates)]
+    numbers = {punch["timestamp"] for punch in aside}
 
     def keep(punches: list[PunchedTimestamp]) -> list[PunchedTimestamp]:
-        return [punch for punch in punches if punch["at"] not in dates]
+        # A sample has the latest date and the highest timestamp of a few rows, which may be those of two nodes.
+        return [punch for punch in punches if punch["at"] not in dates and punch["timestamp"] not in numbers]
 
     samples = {punch["at"]: punch for punch in (*keep(history["punches"]), *_sample_latest(keep(rows)))}
     rest: PunchHistory = {
@@ -55,6 +55,8 @@ def set_aside_waiting_punches(service: ServiceFacts) -> ServiceFacts:
         "of_servers": keep(rows),
         "of_waiting": aside,
     }
+    if "of_embedded" in history:
+        rest["of_embedded"] = keep(history["of_embedded"])
     return replace(service, store={**service.store, "punches": rest})
 
 
@@ -63,19 +65,6 @@ def _find_since_when_nodes_serve_on_timelock(service: ServiceFacts, history: Pun
     now = min((history.get("servers") or {}).values(), default=history["now"])
     ages = [node.up_for or 0.0 for node in service.nodes if node.timelock_use.is_possible and node.serving.is_up]
     return now - 1000 * max(ages) if ages else float("inf")
-
-
-def _shows_use(punches: list[PunchedTimestamp], replicas: int) -> bool:
-    """Return whether more timestamps were taken between the ``punches`` than they explain, twice in a row.
-
-    Once is no sign: a new leader of TimeLock skips up to a million.
-    """
-    is_fast = [
-        later["timestamp"] - earlier["timestamp"]
-        > (replicas + _TAKEN_BY_PLANS) * max(1.0, (later["at"] - earlier["at"]) / _MINUTE_MS)
-        for earlier, later in zip(punches, punches[1:])
-    ]
-    return any(first and second for first, second in zip(is_fast, is_fast[1:]))
 
 
 def _sample_latest(rows: list[PunchedTimestamp]) -> list[PunchedTimestamp]:

@@ -14,6 +14,7 @@ from ...readings import KnownNumbers
 from ...refusal import Refusal
 from ...stores.interface import BOUND_CHANGE, FROZEN_BOUND, THE_STORE, WAY_BACK
 from ..action_plan import ActionPlan
+from ..closed_store_punches import is_from_waiting_node
 from ..facts import Findings, ServiceFacts
 from ..service_state import MISPLACED_BACKUP_CODE, ServiceState
 from ..store_snapshot import list_replication_findings
@@ -178,7 +179,22 @@ def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPl
         service.is_fully_on_timelock or service.state is ServiceState.RENAMING
     ):
         return [build_note(f"{refusal.found} The store was reset to an older state. {OLDER_STORE_ADVICE}")]
+    if refusal.code == "bound-contradicted" and _is_only_waiting_node_above_bound(service, known):
+        found = f"{refusal.found} It is from TimeLock, and a node that waited on the closed store has written it."
+        return [Refusal("kvs-client-waiting", found, _RAISE_ABOVE_WAITING_ADVICE)]
     return [refusal]
+
+
+def _is_only_waiting_node_above_bound(service: ServiceFacts, known: KnownNumbers) -> bool:
+    """Return whether no timestamp above the bound was used. The gate cannot tell that, so runs are still refused."""
+    others = [witness for witness in known.witnesses if not is_from_waiting_node(service, witness.number)]
+    return check_bound_is_highest(known._replace(witnesses=others), None, False) is None
+
+
+_RAISE_ABOVE_WAITING_ADVICE = (
+    "The nodes that serve can keep running. Give a node that still waits its embedded file, and restart it. Then raise"
+    " the bound with the repair that the status prints: no other run can begin before that."
+)
 
 
 COMMON_STORE_CHECKS = (

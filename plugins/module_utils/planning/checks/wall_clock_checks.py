@@ -22,6 +22,7 @@ from ...findings import STORE_USE, WHOLE_FLEET, build_note, build_unchecked_note
 from ...gate.second_service import SECOND_SERVICE_CODE
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
+from ..closed_store_punches import list_waiting_nodes
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, Node
 from ..store_snapshot import PunchedTimestamp
@@ -377,11 +378,14 @@ def note_punches_of_waiting_nodes(service: ServiceFacts) -> Findings:
     if not aside or snapshot["now"] - aside[-1]["at"] > max(snapshot["hours"] * 60 * _MINUTE_MS, _SLACK_MS):
         return []
     found = (
-        "since the rollback, a client has recorded timestamps from TimeLock in the table _punch, last at "
+        "a client has recorded timestamps from TimeLock in the table _punch while the store was closed, last at "
         f"{_format_utc(aside[-1]['at'])}. They rise as slowly as on a node that waits and does not serve, so they do "
-        "not count as going back. If such a node still runs, stop it, and give it its embedded file"
+        "not count as going back."
     )
-    return [build_note(found)]
+    waiting = list_waiting_nodes(service) if service.store.get("guarded") else []
+    if names := ", ".join(node.name for node in waiting):
+        return [build_note(f"{found} {names} waits, and does not serve: restart it with its embedded file")]
+    return [build_note(f"{found} If such a node still runs, restart it with its embedded file")]
 
 
 def note_timelock_clock_skew(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:

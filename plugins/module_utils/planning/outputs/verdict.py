@@ -33,8 +33,8 @@ from ..next_advice import STATUS_COMMAND
 from ..next_command import MIGRATE_FLEET_COMMAND, RENAME_OPTION
 from ..node_state import DOWN, NOT_SERVING, UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES
-from ..resume_abort import ABORT
 from ..procedures.rename import describe_danger_of_namespace
+from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
 from ..service_state import ServiceState
 from .conditions import describe_service_nodes, summarize_failure

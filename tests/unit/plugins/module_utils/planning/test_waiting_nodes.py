@@ -131,6 +131,50 @@ def test_the_punches_of_waiting_nodes_hide_no_regression_of_the_others():
     assert WENT_BACK in now["codes"]
 
 
+CLOSED_BY_REHEARSAL = {
+    **FINISHED, "direction": "migrate", "outcome": "rehearsed", "closed": True, "skipped": [["0", "10000"]],
+    "numbers": {"bound": str(BOUND - 3_000_000)},
+}  # fmt: skip
+COUNTERS = [1_000_000, BOUND - 1_500_000, BOUND + 800_000, BOUND + 5_000_000]
+"""TimeLock's is below the closing's bound, in an earlier block, in the present one, and above the bound."""
+BUSY_NODES = [(90, 0, rising(BOUND, 500, 91)), (90, 20, rising(BOUND - 170, 500, 91)[1:])]
+
+
+def beside_waiting_node(*series: tuple[int, int, list[int]], hours: int = 0) -> tuple[dict, str]:
+    """The status of two embedded nodes and a third, without a health check, that has waited for half an hour."""
+    nodes = unchecked("leader", "leader", "timelock", switched={"how": "put back"})
+    nodes[2]["look"]["probe"]["process"]["started_at"] = fleets.CLOCK - 1900
+    highest = max(max(timestamps) for _minutes, _seconds, timestamps in series)
+    store = closed(record=CLOSED_BY_REHEARSAL, corroboration=[{"source": "punch table", "number": highest}])
+    return status(nodes, store, punched(*series), hours)
+
+
+@pytest.mark.parametrize("hours", [0, 2])
+@pytest.mark.parametrize("punches_since_restart", [1, 2, 20])
+@pytest.mark.parametrize("counter", COUNTERS)
+def test_a_waiting_node_beside_busy_ones_is_named_wherever_timelock_has_gone_on(counter, punches_since_restart, hours):
+    waiting = rising(0, 1, 30 - punches_since_restart) + rising(counter, 1, punches_since_restart)
+    now, screen = beside_waiting_node(*BUSY_NODES, (29, 10, waiting), hours=hours)
+    assert set(now["codes"]) - {"kvs-client-waiting"} == {"config-mixed-active"}
+    assert ("kvs-client-waiting" in now["codes"]) == (counter > BOUND + 1_000_000)
+    assert "orders-3 waits, and does not serve" in screen and "rollback" not in screen
+
+
+@pytest.mark.parametrize(
+    ("counter", "alarm"), [(COUNTERS[0], WENT_BACK), (COUNTERS[1], WENT_BACK), (COUNTERS[3], "bound-contradicted")]
+)
+def test_a_node_that_takes_many_timestamps_from_timelock_is_not_excused_by_a_closed_store(counter, alarm):
+    now, screen = beside_waiting_node(*BUSY_NODES, (29, 10, rising(counter, 50, 30)), hours=2)
+    assert alarm in now["codes"] and "rise as slowly as" not in screen
+
+
+@pytest.mark.parametrize("counter", COUNTERS)
+def test_embedded_timestamps_that_go_back_alarm_wherever_the_waiting_node_counts(counter):
+    embedded = rising(BOUND + 500_000, 500, 76) + rising(BOUND, 500, 15)
+    now, _screen = beside_waiting_node((90, 0, embedded), (29, 10, rising(counter, 1, 30)))
+    assert WENT_BACK in now["codes"]
+
+
 @pytest.mark.parametrize(
     ("others", "up"), [(["leader", "leader down"], "2/3"), (["leader down"] * 2, "0/3"), (["leader down"], "1/2")]
 )

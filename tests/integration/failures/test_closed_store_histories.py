@@ -1,0 +1,103 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A rehearsal has closed the store, and one node gets its file for TimeLock early. In the simulator."""
+
+import re
+
+import pytest
+
+from histories.backups import CLOSING, STATUS
+from histories.controller import simulating
+from histories.history import History
+from histories.simulation import Simulation
+from histories.world import BLOCK, CONFIG, INVALIDATED, SERVICE
+
+OPEN_IT = "repair.yml -e timelock_repair_action=open"
+ALARMS = "timestamps-went-back|bound-contradicted|bound-below-record|second-timestamp-service|Stop every node"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _in_the_simulator():
+    with simulating():
+        yield
+
+
+def work(world, minutes):
+    """Let the nodes punch at different moments, as real ones do."""
+    for _third in range(3 * minutes):
+        world.pass_time(21)
+
+
+def restart_with(world, content):
+    host = world.hosts[-1]
+    world.write(host, CONFIG, content)
+    host.client = None
+    world.start(host)
+
+
+def with_waiting_node(blocks_since_closing=0):
+    simulation = Simulation(History((), waits=True))
+    simulation.type(CLOSING)
+    world = simulation.world
+    for _block in range(blocks_since_closing):
+        for host in world.hosts:
+            host.client = None
+        for host in world.hosts:
+            world.start(host)
+    work(world, 10)
+    restart_with(world, world.chart[SERVICE])
+    work(world, 10)
+    return simulation
+
+
+COUNTERS = {
+    "new": lambda _world: 0,
+    "restarted": lambda _world: BLOCK,
+    "in an earlier block": lambda world: world.bound - 2 * BLOCK + 500_000,
+    "in the present block": lambda world: world.bound - 500_000,
+    "above the bound": lambda world: world.bound + 3 * BLOCK,
+}
+
+
+@pytest.mark.parametrize("status", ["status.yml", STATUS, f"{STATUS} -e timelock_history_hours=2"])
+@pytest.mark.parametrize("counter", COUNTERS)
+def test_the_status_names_the_waiting_node_and_its_advice_leads_to_a_migration(counter, status):
+    simulation = with_waiting_node(blocks_since_closing=3)
+    world = simulation.world
+    world.namespaces[SERVICE] += COUNTERS[counter](world)
+    for minutes in (1, 1, 8):
+        work(world, minutes)
+        simulation.type(status)
+        assert not re.search(ALARMS, simulation.screen.text), simulation.screen.text
+        assert "orders-3 waits, and does not serve" in simulation.screen.text
+    assert "Give these nodes their embedded file again" in simulation.screen.text
+
+    restart_with(world, world.embedded_file(world.hosts[-1]))
+    simulation.type(status)
+    assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
+    for offer in simulation.screen.offers:
+        if "repair.yml" in offer.command:
+            assert counter == "above the bound"
+            simulation.type(offer.command)
+    simulation.type("migrate.yml -e timelock_adopt_namespace=true")
+    assert world.store == INVALIDATED, simulation.screen.text
+
+
+@pytest.mark.parametrize("has_waiting_node", [True, False])
+def test_a_bound_that_has_fallen_on_a_closed_store_still_raises_the_alarm(has_waiting_node):
+    simulation = with_waiting_node(blocks_since_closing=3)
+    world = simulation.world
+    world.namespaces[SERVICE] += BLOCK
+    work(world, 2)
+    if not has_waiting_node:
+        restart_with(world, world.embedded_file(world.hosts[-1]))
+    embedded = world.hosts[:-1] if has_waiting_node else world.hosts
+    for host in embedded:
+        host.client = None
+    world.bound, world.highest = world.bound - 2 * BLOCK, 0
+    for host in embedded:
+        world.start(host)
+    simulation.type(STATUS)
+    assert "bound-contradicted" in simulation.screen.text, simulation.screen.text
