@@ -56,6 +56,10 @@ WAS_RESTORED = "put back"
 WAS_LEFT_HELD = "left held"
 """The outcomes of a failed or aborted run: it has given the nodes their previous files, or has not."""
 
+REPAIRED = "repaired"
+REPAIR_FAILED = "repair failed"
+"""The outcomes of a repair. The record has them as its ``ending``, since its ``outcome`` says where the service is."""
+
 _SHOWN_OUTCOMES = {
     WAS_RESTORED: "restored", ROLLED_BACK: "rolled back", "given the list": "given the new server list",
     "would go back": "would roll back", "would be put back": "would be restored",

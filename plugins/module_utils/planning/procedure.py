@@ -207,7 +207,7 @@ ONLINE_REPAIR = Procedure(
     task_file="repair",
     starts_on=None,
     ends_on=None,
-    outcome="repaired",
+    outcome=action_plan.REPAIRED,
     check_mode_outcome="would be repaired",
     participle="repaired",
 )

@@ -14,6 +14,9 @@ from .action_plan import MIGRATE, MIGRATED, REHEARSED, RENAMED, ROLLED_BACK, WAS
 from .old_texts import classify_legacy_outcome_text
 from .procedure import Procedure, get_procedure
 
+_REPAIR_STEP = "repair"
+_ROLLING_STEP = "node_by_node"
+
 
 @dataclass(frozen=True)
 class StoredRunHistory:
@@ -55,6 +58,19 @@ class StoredRunHistory:
         # An earlier release replaces the text, and leaves the kind of the text before it.
         kind = self.document.get("outcome_kind") if self.document.get("outcome_kind_of") == text else None
         return kind or classify_legacy_outcome_text(str(text))
+
+    @property
+    def words_of_last_run(self) -> str | None:
+        """How the run that has released the lock has ended, to be shown; None if the record does not say."""
+        ending = self.document.get("ending")
+        if ending and ending["epoch"] == self.epoch:
+            return ending["outcome"]
+        # Releases up to 1.1.0 wrote no ending. Their journal shows a run that has left an earlier one's outcome.
+        steps = {entry.get("step") for entry in self.document.get("journal") or ()}
+        has_restarted_migrated = _ROLLING_STEP in steps and self.outcome in (MIGRATED, RENAMED)
+        if _REPAIR_STEP in steps or has_restarted_migrated:
+            return None
+        return self.document.get("outcome")
 
     @property
     def was_restored(self) -> bool:

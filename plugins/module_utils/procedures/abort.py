@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..planning.action_plan import WAS_RESTORED
+from ..planning.action_plan import REPAIRED, WAS_RESTORED
 from ..refusal import Refusal
 from ..stores.record import RecordedRunState
 from .checks.migration import require_node_success_proofs
-from .coordinator import StepModuleCaller, release_service_lock
+from .coordinator import StepModuleCaller, build_ending, release_service_lock
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
 from .failure.recover import decide, list_restore_results, permit_restore
@@ -46,8 +46,10 @@ def abort_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResu
     with caller.attribute_to_step("go_back"):
         require_node_success_proofs(context.nodes, list_restore_results(inputs))
     if context.procedure.keeps_namespace:
-        return release_service_lock(caller, context, {"new_list": None})
+        return release_service_lock(caller, context, {"new_list": None, **build_ending(context, WAS_RESTORED)})
     end: RecordedRunState = {"unfinished": False, "outcome": WAS_RESTORED}
+    if inputs.plan.repair_action:
+        end.update(build_ending(context, REPAIRED))
     if not context.procedure.starts_embedded:
         return release_service_lock(caller, context, end)
     if context.accept_identity:

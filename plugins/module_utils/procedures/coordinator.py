@@ -212,6 +212,11 @@ def release_service_lock(
     )
 
 
+def build_ending(context: ServiceContext, outcome: str) -> RecordedRunState:
+    """Return the record's entry for a run whose ``outcome`` does not say where the service is."""
+    return {"ending": {"epoch": context.epoch, "outcome": outcome}}
+
+
 def get_lock_arguments(context: ServiceContext) -> dict[str, Any]:
     """Return the service, run id and lock epoch, as the arguments that tie an operation to this run."""
     return {"service": context.service, "run_id": context.run_id, "epoch": context.epoch}

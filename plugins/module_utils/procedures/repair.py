@@ -10,12 +10,12 @@ from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..operations.timestamp_restore import timestamp_restore
-from ..planning.action_plan import ACCEPT, INVALIDATE, OPEN, RENAME
+from ..planning.action_plan import ACCEPT, INVALIDATE, OPEN, RENAME, REPAIRED
 from ..planning.service_record import StoredRunHistory
-from ..stores.record import RecordedRunState
 from ..stores.waiting_clients import IDLE_SECONDS
 from .coordinator import (
     StepModuleCaller,
+    build_ending,
     build_lock_proof,
     get_lock_arguments,
     prove_service_offline,
@@ -94,7 +94,8 @@ def repair_open(caller: StepModuleCaller, inputs: StepInput) -> MigrationGuardRe
 
 def repair_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Record where the repair has left the service, and release the lock."""
-    action, end = inputs.plan.repair_action, RecordedRunState()
+    action = inputs.plan.repair_action
+    end = build_ending(inputs.context, REPAIRED)
     if action == OPEN:
         end["closed"] = False
     elif action in (INVALIDATE, ACCEPT):

@@ -22,7 +22,7 @@ from .checks.migration import (
     require_same_timelock_cluster,
     require_timelock_above_issued,
 )
-from .coordinator import StepModuleCaller, query_timelock, release_service_lock, update_stored_run_state
+from .coordinator import StepModuleCaller, build_ending, query_timelock, release_service_lock, update_stored_run_state
 from .permits import request_permits
 from .results import LockReleaseResult, PermittedNodes, PrepareResult, RollingRestartTurnResult
 from .step_input import StepInput
@@ -106,7 +106,10 @@ def list_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResul
     all_have_it = inputs.plan.todo == NEW_SERVER_LIST or all(
         in_order(list(node_servers)) == in_order(servers) for node_servers in used
     )
-    return release_service_lock(caller, inputs.context, {"servers": servers, "new_list": None} if all_have_it else {})
+    end = build_ending(inputs.context, inputs.plan.procedure.outcome)
+    if all_have_it:
+        end.update({"servers": servers, "new_list": None})
+    return release_service_lock(caller, inputs.context, end)
 
 
 def _verify_finished_restarts(

@@ -66,6 +66,15 @@ class PastLockHolder(TypedDict):
     """The epoch in which the run held the lock. Since 0.1.0."""
 
 
+class RunEnding(TypedDict):
+    """How a run has ended that leaves the record's ``outcome`` as it is, or writes another run's word there."""
+
+    epoch: int
+    """The epoch in which that run held the lock. Beside any other, this is of an earlier run. Since 1.2.0."""
+    outcome: str
+    """The run's own outcome, such as ``repaired``. It is only shown, and decides nothing. Since 1.2.0."""
+
+
 class HighestSeenTimestamps(TypedDict, total=False):
     """The highest AtlasDB timestamps that runs have seen in a service's store and on TimeLock, as decimal text.
 
@@ -254,6 +263,8 @@ class RecordedRunState(TypedDict, total=False):
     """The ``outcome`` text that ``outcome_kind`` was written with. Beside any other the kind is void. Since 0.6.0."""
     left_closed: int
     """The epoch of the last run that has ended with a closed store. It says nothing of a later epoch. Since 1.2.0."""
+    ending: RunEnding
+    """How the last repair, start or change of the server list has ended. Since 1.2.0."""
     rehearsed: RehearsalTimings | None
     """The timings of the last rehearsal that restarted every node; None once a copy has dropped them. Since 0.3.0."""
     released: PastLockHolder | None

@@ -10,9 +10,9 @@ import pytest
 
 from histories.backups import CLOSING, STATUS
 from histories.controller import simulating
-from histories.history import History
+from histories.history import Event, History
 from histories.simulation import Simulation
-from histories.world import BLOCK, CONFIG, INVALIDATED, SERVICE
+from histories.world import BLOCK, CLOSED, CONFIG, INVALIDATED, SERVICE
 
 OPEN_IT = "repair.yml -e timelock_repair_action=open"
 ALARMS = "timestamps-went-back|bound-contradicted|bound-below-record|second-timestamp-service|Stop every node"
@@ -101,3 +101,46 @@ def test_a_bound_that_has_fallen_on_a_closed_store_still_raises_the_alarm(has_wa
         world.start(host)
     simulation.type(STATUS)
     assert "bound-contradicted" in simulation.screen.text, simulation.screen.text
+
+
+def describe_last_run(simulation):
+    simulation.type("status.yml")
+    header, row = simulation.screen.text.splitlines()[:2]
+    return row[header.index("LAST RUN") : header.index("DO")].strip()
+
+
+def test_a_repair_that_fails_to_open_the_store_is_not_called_a_rehearsal_or_a_rollback():
+    simulation = with_waiting_node()
+    assert describe_last_run(simulation) == "rehearsed"
+    # The node has its embedded file again, and has not been restarted.
+    early = simulation.world.hosts[-1]
+    simulation.world.write(early, CONFIG, simulation.world.embedded_file(early))
+    simulation.type(OPEN_IT)
+    assert simulation.world.store == CLOSED and "kvs-client-waiting" in simulation.screen.text
+    assert describe_last_run(simulation) == "repair failed"
+    assert "recorded timestamps from TimeLock" in simulation.screen.text and "rollback" not in simulation.screen.text
+
+    # Release 1.1.0 has left such a record.
+    del simulation.world.record.document["ending"]
+    assert describe_last_run(simulation) == "?"
+
+
+RAISE = "repair.yml -e timelock_repair_action=raise -e timelock_highest_issued=90000000"
+
+
+@pytest.mark.parametrize(
+    ("story", "words"),
+    [
+        ([CLOSING, OPEN_IT], "repaired"),
+        ([RAISE], "repaired"),
+        ([RAISE, "migrate.yml"], "migrated"),
+        (["migrate.yml", "server_list.yml"], "given the new server list"),
+        (["migrate.yml", "server_list.yml", "reverse.yml"], "rolled back"),
+        (["migrate.yml", Event("crash", "orders-3"), "resume.yml"], "started"),
+    ],
+)
+def test_the_status_says_how_the_last_run_has_ended_and_not_an_earlier_one(story, words):
+    simulation = Simulation(History(()))
+    for entry in story:
+        (simulation.happen if isinstance(entry, Event) else simulation.type)(entry)
+    assert describe_last_run(simulation) == words

@@ -31,6 +31,7 @@ from ..node_state import (
 from ..nodes import EMBEDDED_MODES
 from ..procedure import MIGRATION
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
+from ..service_record import StoredRunHistory
 from ..service_state import ServiceState
 from .conditions import (
     RESTARTING,
@@ -204,7 +205,7 @@ def _describe_last_run(service: ServicePlan, now: dict) -> str:
         return "none"
     if record.get("freed") == record["released"]:
         return "died, lock released"
-    return re.split("[,:;]", describe_outcome(record.get("outcome") or UNKNOWN))[0]
+    return re.split("[,:;]", describe_outcome(StoredRunHistory(record).words_of_last_run or UNKNOWN))[0]
 
 
 def _shorten_do(service: ServicePlan, now: dict, due: PlaybookCommand | None) -> str:
@@ -455,4 +456,5 @@ def _last_run(record: FlatHandoverRecord, state: str) -> str:
         return BY_OTHERS if state == "migrated" else "none"
     if not record.get("holder") and record.get("freed") == record["released"]:
         return f"{run} (died, lock released)"
-    return f"{run} ({record['outcome']})" if record.get("outcome") and not record.get("holder") else run
+    outcome = None if record.get("holder") else StoredRunHistory(record).words_of_last_run
+    return f"{run} ({outcome})" if outcome else run

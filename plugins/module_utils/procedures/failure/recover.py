@@ -17,7 +17,7 @@ from ...gate.second_service import UNKNOWN_CLIENT
 from ...gate.starts import ELSEWHERE, LEFT_SOURCE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
-from ...planning.action_plan import REPAIR_ONLINE, WAS_LEFT_HELD, WAS_RESTORED
+from ...planning.action_plan import REPAIR_FAILED, REPAIR_ONLINE, WAS_LEFT_HELD, WAS_RESTORED
 from ...planning.checks.election_checks import refuse_start_outside_election
 from ...planning.nodes import HELD
 from ...proofs import stamp_now
@@ -26,7 +26,7 @@ from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
 from ...stores.record import RecordedRunState
 from ..checks.migration import check_node_result
-from ..coordinator import StepModuleCaller, get_lock_arguments, query_timelock, release_service_lock
+from ..coordinator import StepModuleCaller, build_ending, get_lock_arguments, query_timelock, release_service_lock
 from ..migrate import invalidate, record_completion
 from ..node_progress import choose_nodes_to_start, exclude_dropped_nodes, fill_in_earlier_failures, was_task_sent
 from ..permits import foresee_sources, look_for_second_service, record_nodes, request_permits
@@ -146,13 +146,13 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
     try:
         if inputs.plan.todo == REPAIR_ONLINE and inputs.lock.succeeded:
             outcome.words = "no node was stopped or started"
-            release_service_lock(caller, context, {})
+            release_service_lock(caller, context, build_ending(context, REPAIR_FAILED))
         elif context.procedure.keeps_namespace:
             if inputs.plan.absent and state == RESTORE:
                 outcome.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
                 outcome.words_if_serving = None
             if state == RESTORE:
-                release_service_lock(caller, context, {})
+                release_service_lock(caller, context, build_ending(context, outcome.words))
         elif state == HALF_RENAMED and not decision.turns_back and _has_rename_switched_all_nodes(inputs):
             outcome.words = f"every node has the namespace {context.namespace}"
             record_completion(caller, inputs, inputs.read_back)
@@ -222,7 +222,8 @@ def unlock(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
 
     The rollback takes it with a new epoch, which ends any late start.
     """
-    return LockReleaseResult.from_registered(record_nodes(caller, inputs, {}, "released"))
+    ending = build_ending(inputs.context, WAS_LEFT_HELD)
+    return LockReleaseResult.from_registered(record_nodes(caller, inputs, ending, "released"))
 
 
 _NOT_SERVING_CODES = ("node-unhealthy", "node-not-on-timelock")
