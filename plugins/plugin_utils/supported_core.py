@@ -6,11 +6,18 @@
 
 from __future__ import annotations
 
+import re
+
 from ansible.errors import AnsibleError
 from ansible.release import __version__
 
+from ..module_utils.refusal import Refusal
+
 MIN_CORE_VERSION = "2.19"
 """The oldest supported version of ansible-core, the same as in meta/runtime.yml."""
+
+MIN_CORE_VERSION_FOR_STEPS = "2.19.4"
+"""Earlier versions crash when they load a run's first step: an import_tasks below an include_role."""
 
 
 def require_supported_ansible_core() -> None:
@@ -22,10 +29,22 @@ def require_supported_ansible_core() -> None:
         )
 
 
+def check_core_can_take_steps() -> Refusal | None:
+    """Return a refusal if this ansible-core can plan, but would crash in a run that changes a service."""
+    if is_ansible_core_at_least(MIN_CORE_VERSION_FOR_STEPS):
+        return None
+    return Refusal(
+        "controller-requirements",
+        f"A run that changes a service needs ansible-core {MIN_CORE_VERSION_FOR_STEPS} or later, because {__version__}"
+        " crashes when it loads the steps.",
+        f"In a virtual environment, run pip install --upgrade 'ansible-core>={MIN_CORE_VERSION_FOR_STEPS}'",
+    )
+
+
 def is_ansible_core_at_least(release: str) -> bool:
     """Return whether the installed ansible-core is ``release``, such as 2.21, or a later one."""
-    return _parse_major_minor(__version__) >= _parse_major_minor(release)
+    return _parse_version(__version__) >= _parse_version(release)
 
 
-def _parse_major_minor(version: str) -> list[int]:
-    return [int(number) for number in version.split(".")[:2]]
+def _parse_version(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)[:3]]

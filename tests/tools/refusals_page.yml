@@ -48,7 +48,8 @@ The inventory and the controller:
   controller-requirements: |
     A Python package is missing on the controller or on `timelock_delegate`. Kubernetes also needs `kubectl`, and
     `awx_workflow.yml` needs `awx.awx`. Hooks and side-by-side runs use [internals of
-    ansible-core](architecture.md#ansibles-insides), which a new release may have moved.
+    ansible-core](architecture.md#ansibles-insides), which a new release may have moved. A run that changes a service
+    needs ansible-core 2.19.4 or later.
   internal-error: |
     The planner crashed on this service, and nothing was done to it. `status`, `resume`, `abort` and any run with
     `timelock_skip_refused` continue with the other services.
