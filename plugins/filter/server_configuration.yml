@@ -14,7 +14,8 @@ DOCUMENTATION:
   options:
     _input:
       description: The cluster, as O(atlasdb.timelock.timelock_server_plan#module:cluster). Its key
-        C(admin_address), if any, is where the admin port listens.
+        C(admin_address), if any, is where the admin port listens. With C(limits_logs), each log that the settings
+        do not direct elsewhere goes to rotated files.
       type: dict
       required: true
     member:

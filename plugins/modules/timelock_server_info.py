@@ -127,6 +127,11 @@ admin:
   returned: success
   type: dict
   version_added: 0.4.0
+limits_logs:
+  description: Whether the role limits this server's logs. That is so if it is new, or its configuration has the limits.
+  returned: success
+  type: bool
+  version_added: 1.2.0
 listening:
   description: Whether anything accepts connections at O(address) and O(port).
   returned: success

@@ -11,6 +11,7 @@ import re
 
 from ..refusal import Refusal
 from .admin_port import ALL_INTERFACES
+from .logs import add_log_limits
 from .versions import CLUSTER_IN_RUNTIME, SQLITE_COUNTS, installable
 
 SMALLEST_CLUSTER = 3
@@ -37,13 +38,14 @@ def configuration(cluster: dict, member: str, is_new: bool, keystore_password: s
     ``cluster`` has ``version``, ``members`` (each HOST:PORT), ``data_directory``, ``sqlite_directory``,
     ``temporary_directory`` (Java's; may be missing), ``admin_port``, ``admin_address`` (all if missing),
     ``dangerous_topology``, ``tls`` (``keystore``, ``keystore_type``, ``truststore``, ``truststore_type``; empty for
-    none), and ``settings``, the operator's own. Raises Refusal ``server-config-invalid``, ``server-tls-missing`` and
-    ``timelock-too-old``.
+    none), ``limits_logs`` (false if missing), and ``settings``, the operator's own. Raises Refusal
+    ``server-config-invalid``, ``server-tls-missing`` and ``timelock-too-old``.
     """
     _require_members(cluster, member)
     _require_directories(cluster)
     made = {**_paxos(cluster, member, is_new, keystore_password), "server": _http(cluster, member, keystore_password)}
-    return _merged(made, cluster["settings"], "")
+    settings = add_log_limits(cluster["settings"]) if cluster.get("limits_logs") else cluster["settings"]
+    return _merged(made, settings, "")
 
 
 def _paxos(cluster: dict, member: str, is_new: bool, password: str) -> dict:

@@ -13,6 +13,7 @@ import socket
 from . import lock, record as kept
 from .admin_port import choose_admin_address
 from .java import explain_why_unfit, find_home_in_use, list_usual_homes, read_java
+from .logs import should_limit_logs
 
 ABSENT, EMPTY, PRESENT = "absent", "empty", "present"
 """The states of a directory."""
@@ -43,6 +44,7 @@ def look(params: dict) -> dict:
         "changed_files": kept.changed(record, params["files"]),
         "configured_as_new": bool(_AS_NEW.search(configuration)),
         "admin": choose_admin_address(configuration, params["admin_address"])._asdict(),
+        "limits_logs": should_limit_logs(configuration),
         "listening": _listens(params["address"], params["port"]),
         "java": java,
         "java_in_use": in_use,

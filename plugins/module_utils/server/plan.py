@@ -15,6 +15,7 @@ from .admin_port import LOOPBACK
 from .configuration import configuration
 from .founding import founding
 from .gates import changes_java, require_fit_java
+from .logs import warn_of_unlimited_logs
 from .record import SERVING
 from .versions import change, require_trusted, server_version
 
@@ -108,6 +109,7 @@ def plan(
     # With two servers down, neither would get its turn, because that requires all others to answer.
     first = down if found["unfinished"] or len(up) < quorum or len(down) > 1 else []
     highest = max((int(node["record"].get("fresh") or 0) for node in nodes if node["record"]), default=0)
+    unlimited = [node["name"] for node in nodes if not node.get("limits_logs", True)]
     return {
         "cluster": found["cluster"],
         "unfinished": found["unfinished"],
@@ -119,7 +121,10 @@ def plan(
         "changes": changes,
         "highest": str(highest),
         "lines": [_line(node, found["new"], changes[node["name"]], cluster["version"]) for node in nodes],
-        "cautions": _open_admin_ports(nodes, cluster["admin_port"]),
+        "cautions": [
+            *_open_admin_ports(nodes, cluster["admin_port"]),
+            *warn_of_unlimited_logs(unlimited, cluster["settings"]),
+        ],
     }
 
 

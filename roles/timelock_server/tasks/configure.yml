@@ -39,7 +39,9 @@
 - name: Write the configuration
   ansible.builtin.copy:
     content: >-
-      {{ timelock_server_cluster | combine({'admin_address': timelock_server_looked.admin.address})
+      {{ timelock_server_cluster
+         | combine({'admin_address': timelock_server_looked.admin.address,
+                    'limits_logs': timelock_server_looked.limits_logs})
          | atlasdb.timelock.server_configuration(timelock_server_member, timelock_server_is_new,
                                                  timelock_server_password) }}
     dest: "{{ timelock_server_config_file }}"

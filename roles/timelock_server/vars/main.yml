@@ -81,6 +81,8 @@ timelock_server_init:
   - "{{ timelock_server_root }}/current/service/bin/init.sh"
 timelock_server_environment:
   JAVA_HOME: "{{ timelock_server_looked.java.home }}"
+  # The launcher prefers this one, so the host's own value would replace the Java that the role has tested.
+  JAVA_11_HOME: "{{ timelock_server_looked.java.home }}"
 # The backup is named after the start whose data it holds, so a resumed run does not pack data that the new version has
 # touched.
 timelock_server_backup: >-

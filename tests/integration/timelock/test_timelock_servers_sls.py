@@ -83,10 +83,12 @@ def test_a_cluster_without_units_loses_no_timestamp_to_an_upgrade_a_boot_or_a_se
         hosts, shared = servers.hosts.all.values(), str(Path(DATA).parent)
         for host in hosts:
             host.run("install", "--directory", "--mode=1777", shared)
+            host.write("/etc/environment", "JAVA_11_HOME=/usr/lib/jvm/gone\n", 0o644)
         servers.hosts["tl-3"].run("useradd", "--shell=/bin/sh", "--home-dir=/var/empty", "timelock")
 
         _succeed(servers, url, OLD)
         assert "cluster" in servers.configuration("tl-1")["install"]
+        assert servers.configuration("tl-1")["logging"]["appenders"][0]["type"] == "file"
         seen = [servers.fresh("orders")]
 
         _move_to_another_disk(servers, "tl-1")

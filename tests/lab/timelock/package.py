@@ -22,6 +22,7 @@ INIT = """#!/bin/bash
 cd "$(dirname "$0")/../.."
 pid_file=var/run/timelock-server.pid
 launch() {
+    JAVA_HOME=${JAVA_11_HOME:-$JAVA_HOME}
     if [[ "$JAVA_HOME" =~ [^A-Za-z0-9_./-] ]]; then
         echo "Unsafe execution path: $JAVA_HOME/bin/java" >&2
         exit 2

@@ -48,7 +48,7 @@ class Settings:
 
     def __init__(self, document, version):
         in_install = version < (0, 409, 0)
-        _require_known(document, {"install", "runtime", "server"})
+        _require_known(document, {"install", "runtime", "server", "logging"})
         install, runtime = document["install"], document["runtime"]
         _require_known(install, {"paxos"} | ({"cluster"} if in_install else set()))
         _require_known(
