@@ -52,6 +52,7 @@ class AtlasdbVersion(TypedDict, total=False):
     version: str | None  # That of the jars; None without any, or with several.
     source: str | None  # The jar whose name shows it.
     conflict: list[str]  # The versions, if there are several.
+    postgres_driver: str  # The version of PostgreSQL's JDBC driver, if the same folders have exactly one. [1.2.0]
 
 
 class ServiceManagerFacts(TypedDict, total=False):
@@ -442,6 +443,7 @@ class ServicePostgresSettings(TypedDict):
     ca_path: str | None  # The authority that it trusts.
     shows_certificate: bool  # Whether it has a client certificate.
     takes_first_server: bool  # Whether it uses the first server that admits it, even a standby. [1.1.0]
+    target_server_type: str | None  # The kind of server that it asks its driver for. [1.2.0]
     unreproduced: list[str]  # Its other settings that may bear on a connection. [1.1.0]
 
 
@@ -486,6 +488,7 @@ class LoginTestSession(TypedDict):
     system_identifier: str  # That of the cluster.
     database_oid: int  # That of the database.
     is_read_only: bool  # Whether the driver would take the server for a standby. [1.1.0]
+    uses_scram: bool  # Whether the server has asked for SCRAM, which old drivers lack. [1.2.0]
 
 
 class LoginTestResult(TypedDict):

@@ -79,6 +79,7 @@ sessions:
     - The addresses that accepted the login, in C(at). C(system_identifier) and C(database_oid) identify the database.
     - C(as_itself) is false if a pooler logs in to the database as somebody else.
     - C(is_read_only) is true at a standby.
+    - C(uses_scram) is true if the server has asked for SCRAM, which the JDBC driver lacks before 42.2.0.
   returned: success
   type: list
   elements: dict

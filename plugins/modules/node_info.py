@@ -341,7 +341,8 @@ health:
   type: dict
 atlasdb_version:
   description: The AtlasDB C(version), and as C(source) the library whose name shows it. Both are null if unknown.
-    C(conflict) lists the versions if several are found.
+    C(conflict) lists the versions if several are found. C(postgres_driver) is the version of PostgreSQL's JDBC driver,
+    if the same folders have exactly one.
   returned: success
   type: dict
 missing_files:

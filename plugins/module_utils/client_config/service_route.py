@@ -52,6 +52,7 @@ def read_service_postgres_settings(
         ca_path=get_resolved_text(settings.get("sslrootcert")),
         shows_certificate=settings.get("sslcert") is not None,
         takes_first_server=not (seeks_primary(settings, version) or {*_CHOOSE_SERVER} & {*settings.names}),
+        target_server_type=get_resolved_text(settings.get("targetServerType")),
         unreproduced=list_unreproduced_settings(connection, settings),
     )
 

@@ -14,9 +14,13 @@ from .driver_settings import read_driver_settings
 from .service_route import list_unreproduced_settings
 from .store_settings import get_resolved_text, read_login, told
 from .values import text_read
+from .versions import parse_version
 
 _TLS_STORE_KEYS = ("keyStorePath", "trustStorePath")
 _FALSE = ("false", "0")
+_ALWAYS_CHECKED_SINCE = (0, 105, 0)
+_ALWAYS_CHECKED_BEFORE = (0, 540, 0)
+"""Between these versions, each data centre's factor is checked in spite of ``ignoreDatacenterConfigurationChecks``."""
 
 
 class StartNeeds(NamedTuple):
@@ -41,7 +45,7 @@ def read_start_needs(
     if isinstance(connection, Mapping):
         needs = _read_postgres(connection, runtime if is_relational else None, version)
     else:
-        needs = _read_cassandra(kvs, runtime)
+        needs = _read_cassandra(kvs, runtime, version)
     # Dropwizard's connectors are in its block server.
     blocks = (root.get("server") if isinstance(root, Mapping) else None, install.get("leader"))
     return needs._replace(files=(*needs.files, *(path for block in blocks for path in _find_tls_stores(block))))
@@ -55,7 +59,7 @@ def _read_postgres(connection: Mapping, runtime: Mapping | None, version: str | 
     return StartNeeds(read_login(settings.get("user"), settings.get("password")), (authority,) if authority else ())
 
 
-def _read_cassandra(kvs: Mapping, runtime: Mapping | None) -> StartNeeds:
+def _read_cassandra(kvs: Mapping, runtime: Mapping | None, version: str | None) -> StartNeeds:
     credentials, login = kvs.get("credentials"), None
     if isinstance(credentials, Mapping):
         login = read_login(*(told(credentials, key, "credentials") for key in ("username", "password")))
@@ -63,6 +67,8 @@ def _read_cassandra(kvs: Mapping, runtime: Mapping | None) -> StartNeeds:
     files = tuple(_find_tls_stores(kvs.get("sslConfiguration"))) if has_tls else ()
     factor = _get_text(kvs, "replicationFactor") or _get_text(runtime, "replicationFactor") or ""
     is_checked = (_get_text(kvs, "ignoreDatacenterConfigurationChecks") or "false").lower() in _FALSE
+    if version and _ALWAYS_CHECKED_SINCE <= parse_version(version) < _ALWAYS_CHECKED_BEFORE:
+        is_checked = True
     return StartNeeds(login, files, int(factor) if is_checked and factor.isdecimal() and len(factor) < 10 else None)
 
 

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from ..client_config.node_facts import NodeConfig, find_config_in_pod, info_of
 from ..client_config.reading import ClientConfig
 from ..client_config.store_settings import read_login
+from ..client_config.versions import parse_version
 from ..findings import NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, WRONG_PASSWORD, Finding, FindingData
 from ..planning.grouping import group_by_key
 from ..planning.nodes import Node
@@ -21,7 +22,7 @@ from ..planning.store_snapshot import StoreSnapshot, is_locked_out
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, StartTrial, StartTrials
-from ..stores.interface import StartingClients, Store, judge_denial_of_disabled_login
+from ..stores.interface import KeyspaceDemand, StartingClients, Store, judge_denial_of_disabled_login
 from ..stores.opening import open_store
 from .kvs_login_info import PASSWORD_PLUGIN, try_login_by_route
 
@@ -122,13 +123,12 @@ def try_store_for_start(
     trials = [node.facts["start_trials"]["planned"] for node in nodes if "start_trials" in node.facts]
     if not trials:
         return {}
-    factors = frozenset(filter(None, (trial["replication_factor"] for trial in trials)))
     # Clients behind a pooler share its sessions. A node that got a new one has met no limit.
     are_sharing = view.get("shown") or any(
         trial["login_tried"] and trial["login_tried"]["sessions"] for trial in trials
     )
     fenced = next((trial["login"] for trial in trials if is_locked_out(view, trial["login"])), None)
-    clients = StartingClients(1 if are_sharing else sum(node.replicas for node in nodes), factors, fenced)
+    clients = StartingClients(1 if are_sharing else sum(node.replicas for node in nodes), _list_demands(nodes), fenced)
     users = group_by_key(((one["username"], one["password"]), (one["node"], one["files"])) for one in logins)
     faults: dict[tuple[str, str], Finding] = {}
     for (user, password), starts in users.items():
@@ -136,6 +136,15 @@ def try_store_for_start(
         if not is_tried and (fault := _log_in({**kvs, "user": user, "password": password}, view)):
             faults.update(dict.fromkeys(starts, fault))
     return {"start_obstacles": store.check_start(clients), "login_faults": faults}
+
+
+def _list_demands(nodes: Sequence[Node]) -> frozenset[KeyspaceDemand]:
+    demands = set()
+    for node in nodes:
+        trials = node.facts.get("start_trials")
+        if trials and node.config["version"] and (factor := trials["planned"]["replication_factor"]):
+            demands.add(KeyspaceDemand(factor, parse_version(node.config["version"])))
+    return frozenset(demands)
 
 
 def _log_in(kvs: Result, view: StoreSnapshot) -> Finding | None:

@@ -127,12 +127,20 @@ class LoginChange:
     ended: list
 
 
+@dataclass(frozen=True, order=True)
+class KeyspaceDemand:
+    """The replication ``factor`` in a client's file, and its ``version`` of AtlasDB, which decides how strict it is."""
+
+    factor: int
+    version: tuple[int, ...]
+
+
 @dataclass(frozen=True)
 class StartingClients:
-    """How many of a service's processes need a session of their own, and the replication factors in their files."""
+    """How many of a service's processes need a session of their own, and what they demand of their keyspace."""
 
     count: int
-    replication_factors: frozenset[int] = frozenset()
+    keyspace_demands: frozenset[KeyspaceDemand] = frozenset()
     fenced_login: str | None = None
     """The disabled login that they are to get back."""
 

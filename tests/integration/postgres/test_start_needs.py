@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import os
 import random
+import re
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
@@ -31,7 +32,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening im
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.login_attempts import try_login_sparingly
 
 from lab import ports
-from support.databases.jdbc import jdbc
+from support.databases.jdbc import jdbc, start_driver
 from support.fleets.fleet import wait_for
 
 __all__ = ["jdbc"]
@@ -103,7 +104,7 @@ def file_of(database, **changes):
 
 def plan(
     database, workload=None, rehearsal=None, new_login=None, is_in_between=False, overrides=(), count=1, facts=(),
-    fenced=None, unchecked=None, on_node=try_on_node, probed=(), **in_file,
+    fenced=None, unchecked=None, on_node=try_on_node, probed=(), version="0.905.0", **in_file,
 ):  # fmt: skip
     """Return the findings for nodes that serve. The collection has an administrator's login.
 
@@ -114,9 +115,10 @@ def plan(
     probe = dict.fromkeys(("hold", "atlasdb_version", "why_not_startable", "missing_files", "unreadable_files"))
     probe |= {"files": {"install": file, "runtime": None}, "java_options": [], "workload": workload, **dict(probed)}
     probe["process"] = {"running": True, "connected": [f"127.0.0.1:{database.server.port}"]}
+    probe["process"]["older_than_file"] = True
     probe["process"]["sockets"] = [{"local": "127.0.0.1:1", "remote": end} for end in probe["process"]["connected"]]
     options = dict.fromkeys(("config_root", "runtime_config_root", "reverse", "rename_to"))
-    options |= {"atlasdb_version": "0.905.0", "new_login": new_login, "reach_unchecked": unchecked}
+    options |= {"atlasdb_version": version, "new_login": new_login, "reach_unchecked": unchecked}
     options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
     administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
     options["kvs_overrides"] = {**administrator, "port": database.server.port, "database": database.name}
@@ -336,12 +338,12 @@ def rules(server, *lines):
         load(before)
 
 
-def compare(database, jdbc, hosts=("127.0.0.1",), **settings):
+def compare(database, jdbc, hosts=("127.0.0.1",), client=(), **settings):
     """Whether the real driver connects with these settings, and the plan's findings."""
     servers = ",".join(f"{host}:{database.server.port}" for host in hosts)
     query = urlencode({"user": database.name, "password": database.password, **settings})
     url = f"jdbc:postgresql://{servers}/{database.name}?{query}"
-    findings = plan(database, more=f"url: '{url}'")
+    findings = plan(database, more=f"url: '{url}'", **dict(client))
     return jdbc.connects(url), findings
 
 
@@ -380,3 +382,42 @@ def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
                 assert kinds(compare(database, jdbc, hosts)[1]) == expected
         finally:
             standby.stop()
+
+
+@pytest.mark.parametrize(("version", "driver"), [("0.76.0", "9.4.1209"), ("0.540.0", "42.2.1"), ("0.905.0", "42.7.8")])
+def test_the_advice_on_a_standby_works_with_the_driver_that_the_client_brings(database, tmp_path, version, driver):
+    client = {"version": version}
+    hosts = ("127.0.0.2", "127.0.0.1")
+    trusted = rules(database.server, f"host all {database.name} all trust")
+    with trusted, start_driver(driver, tmp_path) as jdbc, tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        standby = database.server.standby(Path(folder), "127.0.0.2")
+        try:
+            connects, (refusal,) = compare(database, jdbc, hosts, client)
+            assert not connects and refusal.is_refusal
+            advised = re.search(r"targetServerType=(\w+)", refusal.do)[1]
+            assert compare(database, jdbc, hosts, client, targetServerType=advised) == (True, [])
+            connects, findings = compare(database, jdbc, hosts, client, targetServerType="primary")
+            assert kinds(findings) == ([] if connects else ["refusal"])
+            assert connects == (driver == "42.7.8")
+        finally:
+            standby.stop()
+
+
+def test_a_newer_driver_among_an_old_clients_jars_counts_instead_of_the_one_that_it_brings(database, jdbc):
+    client = {"version": "0.76.0", "probed": {"atlasdb_version": {"postgres_driver": "42.7.8"}}}
+    with rules(database.server, f"host all {database.name} all scram-sha-256"):
+        assert compare(database, jdbc, client=client, targetServerType="primary") == (True, [])
+
+
+def test_a_login_that_needs_scram_is_refused_for_a_driver_without_it_until_the_advice_is_followed(database, tmp_path):
+    client = {"version": "0.76.0", "probed": {"atlasdb_version": {"postgres_driver": "9.4.1209"}}}
+    password = f"ALTER ROLE {database.name} PASSWORD '{database.password}'"
+    database.run_as_superuser("SET password_encryption = 'scram-sha-256'", password)
+    with start_driver("9.4.1209", tmp_path) as jdbc, rules(database.server, f"host all {database.name} all md5"):
+        connects, (refusal,) = compare(database, jdbc, client=client)
+        assert not connects and refusal.is_refusal and "for SCRAM" in refusal.found
+        # Without the jar, the running process may owe its sessions to a newer driver.
+        assert kinds(compare(database, jdbc, client={"version": "0.76.0"})[1]) == ["note"]
+        database.run_as_superuser(re.search(r"SET password_encryption = '\w+'", refusal.do)[0], password)
+        assert compare(database, jdbc, client=client) == (True, [])

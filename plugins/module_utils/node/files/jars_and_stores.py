@@ -18,6 +18,7 @@ from .file_view import ProcessFileView
 from .plain_file import unreadable
 
 _ATLASDB_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?:[.-][A-Za-z0-9.-]+)?)\.jar")
+_DRIVER_JAR = re.compile(r"postgresql-([0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9})(?:\.jre[0-9]+)?\.jar")
 _NON_LIBRARY_SUFFIXES = ("-sources", "-javadoc", "-tests")
 
 
@@ -60,20 +61,29 @@ def _build_result(version: AtlasdbVersion, missing: list[str], unreadable_files:
 
 
 def find_atlasdb_version(folders: list[str]) -> AtlasdbVersion:
-    """Return the AtlasDB version in the name of ``atlasdb-client-VERSION.jar``, else of any other AtlasDB jar."""
+    """Return the AtlasDB version in the name of ``atlasdb-client-VERSION.jar``, else of any other AtlasDB jar.
+
+    The version of PostgreSQL's driver comes with it.
+    """
     client: dict[str, str] = {}
     others: dict[str, str] = {}
+    drivers: set[str] = set()
     for folder in folders:
         for name in _list_folder(folder):
+            if driver := _DRIVER_JAR.fullmatch(name):
+                drivers.add(driver[1])
             match = _ATLASDB_JAR.fullmatch(name)
             if match and not match[2].endswith(_NON_LIBRARY_SUFFIXES):
                 (client if match[1] == "client" else others).setdefault(match[2], os.path.join(folder, name))
     found = client or others
     if len(found) > 1:
         return {"version": None, "source": None, "conflict": sorted(found)}
+    result: AtlasdbVersion = {"version": None, "source": None}
     for version, source in found.items():
-        return {"version": version, "source": source}
-    return {"version": None, "source": None}
+        result = {"version": version, "source": source}
+    if len(drivers) == 1:
+        result["postgres_driver"] = drivers.pop()
+    return result
 
 
 def _list_folder(folder: str) -> list[str]:

@@ -48,6 +48,13 @@ class LoginParameters(NamedTuple):
     application: str = APPLICATION_NAME
 
 
+class QueryAnswer(NamedTuple):
+    """The first ``row`` of a query, and whether the server has asked for SCRAM at the login."""
+
+    row: list[str]
+    uses_scram: bool
+
+
 class LoginDenied(Exception):
     """PostgreSQL, or a pooler before it, has rejected the login. The text is the server's own message."""
 
@@ -64,7 +71,7 @@ class NoConnection(LoginInconclusive):
     """The server cannot be reached, or not with the TLS that is asked for. PostgreSQL's own driver would fail too."""
 
 
-def query_first_row(host: str, address: str, port: int, login: LoginParameters, query: str) -> list[str]:
+def query_first_row(host: str, address: str, port: int, login: LoginParameters, query: str) -> QueryAnswer:
     """Log in to PostgreSQL at ``address``, one of those of ``host``, and return the first row of ``query``.
 
     Raises LoginDenied or LoginInconclusive.
@@ -83,7 +90,7 @@ def query_first_row(host: str, address: str, port: int, login: LoginParameters, 
             raise denied from None
 
 
-def _connect_and_query(host: str, address: str, port: int, login: LoginParameters, query: str) -> list[str]:
+def _connect_and_query(host: str, address: str, port: int, login: LoginParameters, query: str) -> QueryAnswer:
     try:
         plain = socket.create_connection((address, port), _TIMEOUT_SECONDS)
     except OSError as error:
@@ -91,8 +98,8 @@ def _connect_and_query(host: str, address: str, port: int, login: LoginParameter
     try:
         with plain, _negotiate_tls(plain, host, login) as wire:
             session = _WireSession(wire)
-            session.log_in(login)
-            return session.fetch_first_row(query)
+            method = session.log_in(login)
+            return QueryAnswer(session.fetch_first_row(query), uses_scram=method == _AUTH_SASL)
     except ssl.SSLCertVerificationError as error:
         # Java matches names by other rules, and has other authorities by default.
         is_sure = error.verify_code in _OUT_OF_DATE or (login.ca_path and error.verify_code in _UNKNOWN_AUTHORITY)
@@ -130,7 +137,8 @@ class _WireSession:
     def __init__(self, wire: socket.socket):
         self._wire = wire
 
-    def log_in(self, login: LoginParameters) -> None:
+    def log_in(self, login: LoginParameters) -> int:
+        """Log in, and return the method of authentication that the server has asked for."""
         settings = ("user", login.user, "database", login.database, "application_name", login.application, "")
         self._send_message(
             b"", struct.pack("!I", _PROTOCOL_VERSION) + b"".join(setting.encode() + b"\0" for setting in settings)
@@ -142,6 +150,7 @@ class _WireSession:
             except LoginDenied as denied:
                 raise PasswordRejected(str(denied)) from None
         self._wait_for_message(b"Z")
+        return method
 
     def _authenticate(self, login: LoginParameters, method: int, payload: bytes) -> None:
         if method == _AUTH_CLEARTEXT:

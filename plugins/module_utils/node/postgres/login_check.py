@@ -55,11 +55,12 @@ def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> Login
         for address in addresses:
             at = endpoint(address, port)
             try:
-                user, system, oid, read_only = query_first_row(host, address, port, login, _IDENTITY_QUERY)
+                answer = query_first_row(host, address, port, login, _IDENTITY_QUERY)
+                user, system, oid, read_only = answer.row
                 # Ansible blanks a password in a result, even inside a name. So the names are compared here.
                 result["sessions"].append({
                     "at": at, "as_itself": user == login.user, "system_identifier": system, "database_oid": int(oid),
-                    "is_read_only": read_only == "on",
+                    "is_read_only": read_only == "on", "uses_scram": answer.uses_scram,
                 })  # fmt: skip
             except LoginDenied as error:
                 result["denied"].append(f"{at} says: {brief(str(error))}")

@@ -22,6 +22,7 @@ from ..grouping import describe_difference
 from ..nodes import TIMELOCK, Node
 from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
 from ..timestamp_sources import get_target_source
+from .jdbc_driver import check_driver_speaks_scram
 from .start_checks import doubt_unless_reproduced, is_admitted_where_needed, is_other_database
 
 _KNOWN = (
@@ -226,6 +227,10 @@ def _from_the_nodes(service: ServiceFacts, new: str) -> list:
             denials.append(
                 doubt_unless_reproduced(Refusal("fence-login", found, _LET_IT_IN, predicts_start=True), node)
             )
+        if too_old := check_driver_speaks_scram(node, new, tried):
+            found = f"The new login {new} would not work from {node.name}. {too_old.found}"
+            refusal = Refusal("fence-login", found, too_old.do, predicts_start=True)
+            denials.append(doubt_unless_reproduced(refusal, node) if too_old.is_refusal else refusal.as_note())
         for session in tried["sessions"]:
             route = f"From {node.name} through {session['at']}, the new login {new}"
             if is_other_database(session, service.store["identity"]):

@@ -28,6 +28,7 @@ from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import Node
 from ..store_snapshot import is_locked_out
+from .jdbc_driver import check_driver_speaks_scram, check_server_type_is_known, choose_primary_server_type
 
 _Files = Literal["present", "planned"]
 _LOGIN_ADVICE = (
@@ -94,7 +95,8 @@ def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
     of_login = of_login and doubt_unless_reproduced(of_login, node)
     hidden = Finding("", "The password in the configuration is encrypted or a placeholder.", kind=UNCHECKED)
     of_login = of_login or (None if trial["shows_password"] else hidden)
-    found = [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
+    of_driver = check_server_type_is_known(node), check_driver_speaks_scram(node, trial["login"], trial["login_tried"])
+    found = [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login, *of_driver])]
     # The start script may generate the file that the service reads, with other addresses and paths.
     is_template = node.probe.get("named_instead")
     return [one.as_note() if is_template and one.concerns != _OTHER_DATABASE else one for one in found]
@@ -112,7 +114,8 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
     takes_first = (route := node.config.get("way")) and route["takes_first_server"]
     if takes_first and has_one_answer_each and sessions and sessions[0]["is_read_only"]:
         found = f"The driver takes the first server that admits it, and {sessions[0]['at']} is read-only."
-        return Finding(WOULD_NOT_START, found, "Put targetServerType=primary into the node's URL.")
+        do = f"Put targetServerType={choose_primary_server_type(node)} into the node's URL."
+        return Finding(WOULD_NOT_START, found, do)
     if is_admitted_where_needed(tried, node):
         return None
     denied, reasons = tried["denied"], "; ".join((*tried["denied"], *tried["untried"]))

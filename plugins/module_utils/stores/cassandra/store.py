@@ -123,7 +123,7 @@ class CassandraStore(Store):
         return check_bound_lasts(self._connection, self._keyspace, cells) + self._record.hindrances()
 
     def check_start(self, clients: StartingClients) -> list[Finding]:
-        return check_keyspace_for_start(self._connection, self._keyspace, clients.replication_factors)
+        return check_keyspace_for_start(self._connection, self._keyspace, clients.keyspace_demands)
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
         """Cassandra undoes nothing, so each batch has a condition that cannot hold. A fence's statements have none."""

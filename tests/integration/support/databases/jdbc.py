@@ -5,6 +5,7 @@
 """PostgreSQL's own JDBC driver, in one JVM that tries any number of URLs."""
 
 import subprocess
+from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -13,19 +14,25 @@ import pytest
 from lab import maven
 from lab.cassandra.distribution import java
 
-LIBRARY = "org.postgresql:postgresql:42.7.8"
+NEWEST = "42.7.8"
 PARTS = Path(__file__).with_name("jdbc_parts")
 
 
 @pytest.fixture(scope="module")
 def jdbc(tmp_path_factory):
+    with start_driver(NEWEST, tmp_path_factory.mktemp("java")) as driver:
+        yield driver
+
+
+@contextmanager
+def start_driver(version, home):
     """The driver's ``properties``, each with its choices or its default, and whether it ``connects`` with a URL."""
+    library = f"org.postgresql:postgresql:{version}"
     try:
         program = java()
-        jars = maven.jars("pgjdbc", PARTS / "pgjdbc.sha256", lambda to: maven.fetch(LIBRARY, to, (LIBRARY,)))
+        jars = maven.jars("pgjdbc", PARTS / f"pgjdbc-{version}.sha256", lambda to: maven.fetch(library, to, (library,)))
     except maven.NotAvailable as error:
         pytest.skip(str(error))
-    home = tmp_path_factory.mktemp("java")
     options = ["-XX:TieredStopAtLevel=1", "-Xmx128m", f"-Duser.home={home}", "-cp", ":".join(map(str, jars))]
     command, pipe = [program, *options, PARTS / "Connect.java"], subprocess.PIPE
     with subprocess.Popen(command, cwd=home, stdin=pipe, stdout=pipe, text=True) as jvm:

@@ -29,3 +29,18 @@ def test_two_versions_are_a_conflict_and_none_is_chosen(tmp_path):
         (tmp_path / f"atlasdb-client-{version}.jar").touch()
     found = find_atlasdb_version([str(tmp_path)])
     assert found == {"version": None, "source": None, "conflict": ["0.904.0", "0.905.0"]}
+
+
+@pytest.mark.parametrize(
+    ("names", "driver"),
+    [
+        (["postgresql-42.2.1"], "42.2.1"),
+        (["postgresql-9.4.1209.jre7"], "9.4.1209"),
+        (["postgresql-42.2.1", "postgresql-42.7.8"], None),
+        (["postgresql-42.2.1-sources", "embedded-postgresql-2.0.1"], None),
+    ],
+)
+def test_the_driver_for_postgresql_is_known_if_there_is_exactly_one(tmp_path, names, driver):
+    for name in names:
+        (tmp_path / f"{name}.jar").touch()
+    assert find_atlasdb_version([str(tmp_path)]).get("postgres_driver") == driver

@@ -382,6 +382,14 @@ def test_a_fence_stands_for_a_look_at_the_pooler_only_if_the_new_login_arrives_a
     assert codes(plan(members, IDLE, store={"fence": FENCE})) == refused
 
 
+@pytest.mark.parametrize(("driver", "refused"), [("9.4.1209", ["fence-login"]), ("42.2.1", [])])
+def test_a_new_login_that_needs_scram_is_refused_for_a_driver_without_it(driver, refused):
+    members = nodes(login_tried={"sessions": [{**ARRIVED, "uses_scram": True}], "denied": [], "untried": []})
+    for member in members:
+        member["look"]["probe"]["atlasdb_version"] = {"postgres_driver": driver}
+    assert codes(plan(members, IDLE, store={"fence": FENCE})) == refused
+
+
 def test_an_unfinished_run_that_left_the_pooler_to_its_fence_does_not_go_on_without_it():
     members = nodes(login_tried={"sessions": [ARRIVED], "denied": [], "untried": []})
     store = {"record": fleets.record(pooler=plan(members, IDLE, store={"fence": FENCE})["view"]["pooler"])}
