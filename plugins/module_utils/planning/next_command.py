@@ -13,7 +13,7 @@ from typing import Any, Callable, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
 from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
-from ..gate.starts import list_nodes_that_may_run
+from ..gate.starts import ELSEWHERE, list_nodes_that_may_run
 from ..node.failed_start.kinds import PROCESS_EXITED
 from ..playbook_command import Limit, PlaybookCommand, Variable
 from ..refusal import Refusal
@@ -157,17 +157,20 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
         return _advise_for_after_client(service, [refusal.result() for refusal in unknown], findings)
 
     by_hand = _list_nodes_to_start_by_hand(service, outlook)
+    objection = check_start_by_hand(service, by_hand)
     # Nodes that one election does not cover must not start. And only a run can record an unknown client's end.
-    needs_run = service.split_of_embedded_nodes or service.confirmed_client
-    if by_hand and not needs_run and not check_start_by_hand(service, by_hand):
+    if by_hand and not objection and not (service.split_of_embedded_nodes or service.confirmed_client):
         return _advise_start_by_hand(service, by_hand, other)
 
     # An abort takes back the nodes that its procedure would have left held.
     left_out = {} if outlook.plan.todo == RESTORE_NODES else outlook.plan.nodes_left_out
+    stay_down = [reason for name, reason in left_out.items() if name not in outlook.plan.absent]
+    if objection and objection.concerns == ELSEWHERE and outlook.waits_for_node:
+        stay_down.append(_explain_wait_for_other_node(by_hand, objection).result())
     return NextCommandAdvice(
         do=preferred.do,
         refusals=_list_what_to_fix(service, outlook, other, build_plan),
-        stay_held=[reason for name, reason in left_out.items() if name not in outlook.plan.absent] or (),
+        stay_held=stay_down or (),
         otherwise=other.do,
         otherwise_effect=other.effect,
     )
@@ -240,6 +243,12 @@ def _advise_start_by_hand(service: ServiceFacts, names: list[str], other: _Prosp
     if lacks_quorum and other.serving >= 1:
         return advice._replace(otherwise=other.do)
     return advice
+
+
+def _explain_wait_for_other_node(names: Sequence[str], objection: Refusal) -> Refusal:
+    """Return why these nodes get no start by hand while the gate cannot tell where another node is."""
+    do = "If that node's host is dead, check the status again with its name in timelock_confirmed_down."
+    return Refusal(UNHEALTHY_CODE, f"{', '.join(names)} must not be started yet: {objection.found}", do)
 
 
 def _list_what_to_fix(
@@ -460,7 +469,7 @@ def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
     present = [node for node in service.nodes if not node.is_absent]
     if any(node.hold or recorded.get(node.name, origin) != origin for node in present):
         return []
-    # A node that has joined since the run began is in nobody's way, if the service serves where it was.
+    # If the service serves where it was, a node that has joined since the run began only needs to be confirmed down.
     serves_at_origin = any(node.serves and node.reading.source == origin for node in service.nodes)
     joined = [node.name for node in service.nodes if serves_at_origin and node.is_absent and node.name not in recorded]
     if check_way_back(service, procedure, joined):

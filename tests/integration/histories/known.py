@@ -79,7 +79,7 @@ CASES = {
     ),
     "a held file allows nothing that is unsafe": _case(
         [MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
-        Edit("node/files/hold.py", "playbook not in (MIGRATE, REHEARSE, REPAIR)", "playbook == 'reverse.yml'"),
+        Edit("node/files/hold.py", "playbook not in (MIGRATE, REHEARSE)", "playbook == 'reverse.yml'"),
         Edit("node/files/hold.py", "{_CHECKLIST}", "{_CHECKLIST * (playbook == MIGRATE)}# has its new namespace yet"),
         Edit("procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)"),
         options=("starts all together",),

@@ -376,6 +376,8 @@ class Simulation:
             if not (self._is_as_shown and self._typed == "status.yml"):
                 self.world.pass_time(600)
                 self.type("status.yml")
+            if self._start_nodes_beside_dead_ones():
+                continue
             offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
             ready = [offer for offer in offers if not offer.needs_a_fix]
             if (not ready or re.search(_ADVICE_BEFORE_ANY_COMMAND, self.screen.text)) and self.follow_advice():
@@ -390,6 +392,18 @@ class Simulation:
                 typed.pop()
             needed = len(typed) if self._count_serving() > serving else needed
         return before or pickle.dumps(self), typed[:needed]
+
+    def _start_nodes_beside_dead_ones(self):
+        """Confirm the dead hosts for which the status withholds a start, and return whether it has then offered one."""
+        unknown = re.findall(r"(orders-\d+) may take timestamps from", self.screen.text)
+        dead = sorted({host.name for host in self.world.listed if host.name in unknown and not host.is_on})
+        if not dead or "check the status again with its name" not in self.screen.text:
+            return False
+        self.type(f"status.yml -e timelock_confirmed_down={','.join(dead)}")
+        if "On the host of" in self.screen.text:
+            return self.follow_advice()
+        self.type("status.yml")
+        return False
 
     def _stop_unread_clients(self):
         """Stop the clients out of reach that the run has refused, and return whether there were any."""
