@@ -9,17 +9,17 @@ Nothing checks the start itself. So it is offered only where a run would get a p
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Sequence
 
 from ..gate.restores import OLDER_STORE_CODE, check_store_not_restored, find_sign_of_restore
-from ..gate.starts import OLDER_STORE, check_source_in_use
-from ..readings import Observations
+from ..gate.second_service import check_fenced_service
+from ..gate.starts import OLDER_STORE, check_source_in_use, find_outside_election
+from ..readings import Observations, Readings
 from ..refusal import Refusal
-from ..sources import EMBEDDED
-from .checks.second_service import find_second_timestamp_service
+from ..sources import EMBEDDED, Sources
+from .checks.second_service import check_sessions_beside_block
 from .checks.wall_clock_checks import has_served_on_this_store
 from .facts import ServiceFacts
-from .restored_backup import check_restore_is_settled
 
 ASK_STATUS = "Start a node only when the status says so."
 """The sentence for advice after which a start may be safe, while the gate cannot say so yet."""
@@ -30,16 +30,18 @@ _AWAIT_PUNCH = (
 )
 
 
-def check_start_by_hand(service: ServiceFacts, names: Collection[str]) -> Refusal | None:
-    """Return why the gate would not let these nodes start with the files that they have; None if it would."""
-    if service.store_state is None:
-        return Refusal("proof-missing", "The store was not read.")
-    for source in sorted({service.readings[name].source or EMBEDDED for name in names}):
-        if refusal := check_source_in_use(service.sources, service.store_reading, service.readings, source):
-            return refusal
-        if source != EMBEDDED:
-            continue
-        if refusal := check_restore_is_settled(service) or _check_other_clients_and_punches(service):
+def check_start_by_hand(service: ServiceFacts, names: Sequence[str]) -> Refusal | None:
+    """Return why the gate would not let these nodes start with the files that they have; None if it would.
+
+    The store must have been read.
+    """
+    sources, store, readings = service.sources, service.store_reading, service.readings
+    for source in sorted({readings[name].source or EMBEDDED for name in names}):
+        if source == EMBEDDED:
+            refusal = _check_embedded_start(service, sources, readings) or _check_election(service, names)
+        else:
+            refusal = check_source_in_use(sources, store, readings, source)
+        if refusal:
             return refusal
     return None
 
@@ -47,7 +49,8 @@ def check_start_by_hand(service: ServiceFacts, names: Collection[str]) -> Refusa
 def offer_start_after_edit(service: ServiceFacts, offer: str) -> str:
     """Return the ``offer`` of a start for advice that gives nodes their embedded file; or a sentence in its place.
 
-    The gate is asked about the time after that edit. The advice must make sure that no node has served on TimeLock.
+    The gate is asked about the time after that edit. The advice itself must make sure that no node has served on
+    TimeLock, and that the file has a place in the election.
     """
     edited = [node.name for node in service.readable_nodes]
     sources = service.sources.with_nodes(edited, EMBEDDED)._replace(used=[EMBEDDED])
@@ -55,21 +58,36 @@ def offer_start_after_edit(service: ServiceFacts, offer: str) -> str:
     for node in service.readable_nodes:
         serves_embedded = node.serves and (node.runs_old or node.timelock_use.may_use_former_file)
         readings[node.name] = node.reading._replace(source=EMBEDDED, serves=serves_embedded)
-
-    store, seen = service.store_reading, Observations(readings, accept_identity=service.request.accept_identity)
-    refusal = check_source_in_use(sources, store, readings, EMBEDDED) or check_store_not_restored(store, seen)
-    return ASK_STATUS if refusal or _check_other_clients_and_punches(service) else offer
+    return ASK_STATUS if _check_embedded_start(service, sources, readings) else offer
 
 
-def _check_other_clients_and_punches(service: ServiceFacts) -> Refusal | None:
-    if second_service := find_second_timestamp_service(service):
-        return second_service[0]
+def _check_embedded_start(service: ServiceFacts, sources: Sources, readings: Readings) -> Refusal | None:
+    """Ask what the gate's ``check_start`` asks, but for the age of the sessions, which the plan has just read."""
+    store = service.store_reading
+    if refusal := check_source_in_use(sources, store, readings, EMBEDDED):
+        return refusal
+    if store.record.get("fence") and (behind_fence := check_fenced_service(store)):
+        return behind_fence
+    if in_the_open := check_sessions_beside_block(service):
+        return in_the_open[0]
+    seen = Observations(readings, accept_identity=service.request.accept_identity)
+    return check_store_not_restored(store, seen) or _check_node_started_after_restore(service)
 
-    # The gate takes any node that serves as a proof of the store, since a run reads the punches again after its stop.
-    # A start by hand has no second reading, and the node may be serving from a block that the store has lost.
+
+def _check_node_started_after_restore(service: ServiceFacts) -> Refusal | None:
+    """Return a refusal if a sign of a restore is settled only by nodes that may be older than the restore.
+
+    The gate takes any node that serves, since a run reads the punches again after its stop. A start by hand has no
+    second reading, and such a node may be serving from a block that the store has lost.
+    """
     sign = find_sign_of_restore(service.store_reading, service.readings)
     if not sign or service.request.accept_identity:
         return None
     if any(node.serves and has_served_on_this_store(service, node) for node in service.readable_nodes):
         return None
     return Refusal(OLDER_STORE_CODE, f"{sign} No node is seen to have used it since.", _AWAIT_PUNCH, OLDER_STORE)
+
+
+def _check_election(service: ServiceFacts, names: Sequence[str]) -> Refusal | None:
+    outside = find_outside_election(service.sources, service.store_reading, service.readings, names)
+    return Refusal("second-timestamp-service", " ".join(outside.values())) if outside else None

@@ -36,8 +36,15 @@ def _list_foreign_sessions(service: ServiceFacts) -> list[StoreSession]:
 
 
 def find_second_timestamp_service(service: ServiceFacts) -> list[Refusal]:
-    """Return the refusal that the gate would give if the run, which checks again, found the sessions as they are."""
-    if not ("sessions" in service.store and service.record.has_unfinished_run) or service.is_locked_by_live_run:
+    """Return the gate's refusal of an unknown client, if a run that has died may have left nodes to start."""
+    if not service.record.has_unfinished_run or service.is_locked_by_live_run:
+        return []
+    return check_sessions_beside_block(service)
+
+
+def check_sessions_beside_block(service: ServiceFacts) -> list[Refusal]:
+    """Return the refusal that the gate would give if a run, which checks again, found the sessions as they are."""
+    if "sessions" not in service.store:
         return []
     view = service.store["view"]
     ends = Endpoints(view["addresses"], view["ports"]) if view["kind"] == NODES else ()
