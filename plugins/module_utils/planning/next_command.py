@@ -165,8 +165,10 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
     # An abort takes back the nodes that its procedure would have left held.
     left_out = {} if outlook.plan.todo == RESTORE_NODES else outlook.plan.nodes_left_out
     stay_down = [reason for name, reason in left_out.items() if name not in outlook.plan.absent]
-    if objection and objection.concerns == ELSEWHERE and outlook.waits_for_node:
-        stay_down.append(_explain_wait_for_other_node(by_hand, objection).result())
+    if objection and objection.concerns == ELSEWHERE and service.record.has_unfinished_run:
+        # Between runs, each node that is down has a refusal of its own that says this.
+        found = f"{', '.join(by_hand)} must not be started yet: {objection.found}"
+        stay_down.append(Refusal(UNHEALTHY_CODE, found, objection.do).result())
     return NextCommandAdvice(
         do=preferred.do,
         refusals=_list_what_to_fix(service, outlook, other, build_plan),
@@ -243,12 +245,6 @@ def _advise_start_by_hand(service: ServiceFacts, names: list[str], other: _Prosp
     if lacks_quorum and other.serving >= 1:
         return advice._replace(otherwise=other.do)
     return advice
-
-
-def _explain_wait_for_other_node(names: Sequence[str], objection: Refusal) -> Refusal:
-    """Return why these nodes get no start by hand while the gate cannot tell where another node is."""
-    do = "If that node's host is dead, check the status again with its name in timelock_confirmed_down."
-    return Refusal(UNHEALTHY_CODE, f"{', '.join(names)} must not be started yet: {objection.found}", do)
 
 
 def _list_what_to_fix(

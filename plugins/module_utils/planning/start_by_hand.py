@@ -12,18 +12,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ..gate.restores import OLDER_STORE_CODE, check_store_not_restored, find_sign_of_restore
-from ..gate.second_service import check_fenced_service
-from ..gate.starts import OLDER_STORE, check_source_in_use, find_outside_election
+from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT, check_fenced_service
+from ..gate.starts import ELSEWHERE, OLDER_STORE, check_source_in_use, find_outside_election
 from ..readings import Observations, Readings
 from ..refusal import Refusal
 from ..sources import EMBEDDED, Sources
-from .checks.second_service import check_sessions_beside_block
+from .checks.second_service import check_sessions_beside_block, describe_others
 from .checks.wall_clock_checks import has_served_on_this_store
 from .facts import ServiceFacts
 
 ASK_STATUS = "Start a node only when the status says so."
 """The sentence for advice after which a start may be safe, while the gate cannot say so yet."""
 
+_CONFIRM_DEAD_HOST = "If that node's host is dead, check the status again with its name in timelock_confirmed_down."
+_KEEP_ONE_ELECTION = "See 'Several elections' in the manual."
+_RULE_OUT_CLIENT = "First make sure that none of them is an AtlasDB client, and stop any that is."
 _AWAIT_PUNCH = (
     "Check the status again in two minutes. If the database has every commit of the former one, as after a move, give"
     " that reason in timelock_accept_identity."
@@ -41,6 +44,9 @@ def check_start_by_hand(service: ServiceFacts, names: Sequence[str]) -> Refusal 
             refusal = _check_embedded_start(service, sources, readings) or _check_election(service, names)
         else:
             refusal = check_source_in_use(sources, store, readings, source)
+        if refusal and refusal.concerns == ELSEWHERE:
+            # The gate's own advice is for a run that has failed.
+            return Refusal(refusal.code, refusal.found, _CONFIRM_DEAD_HOST, ELSEWHERE)
         if refusal:
             return refusal
     return None
@@ -69,9 +75,16 @@ def _check_embedded_start(service: ServiceFacts, sources: Sources, readings: Rea
     if store.record.get("fence") and (behind_fence := check_fenced_service(store)):
         return behind_fence
     if in_the_open := check_sessions_beside_block(service):
-        return in_the_open[0]
+        is_only_session = not service.record.has_unfinished_run and describe_others(service)
+        return _refuse_beside_other_sessions(service) if is_only_session else in_the_open[0]
     seen = Observations(readings, accept_identity=service.request.accept_identity)
     return check_store_not_restored(store, seen) or _check_node_started_after_restore(service)
+
+
+def _refuse_beside_other_sessions(service: ServiceFacts) -> Refusal:
+    """Word the gate's refusal for a service that no run has stopped. Its sessions may be a pooler's idle ones."""
+    found = f"Others have sessions at the store, and may have a block of its timestamps: {describe_others(service)}."
+    return Refusal(SECOND_SERVICE_CODE, found, _RULE_OUT_CLIENT, UNKNOWN_CLIENT)
 
 
 def _check_node_started_after_restore(service: ServiceFacts) -> Refusal | None:
@@ -90,4 +103,4 @@ def _check_node_started_after_restore(service: ServiceFacts) -> Refusal | None:
 
 def _check_election(service: ServiceFacts, names: Sequence[str]) -> Refusal | None:
     outside = find_outside_election(service.sources, service.store_reading, service.readings, names)
-    return Refusal("second-timestamp-service", " ".join(outside.values())) if outside else None
+    return Refusal(SECOND_SERVICE_CODE, " ".join(outside.values()), _KEEP_ONE_ELECTION) if outside else None

@@ -227,6 +227,7 @@ class Reader:
         "The remaining node then serves alone",
         "If it is in fact running, correct [^.]*",
         "If it is in fact healthy, correct [^.]*", "If that URL needs a login, set [^.]*",
+        "Start a node only when the status says so",
         "Before you change any file, find out whether a node has served on TimeLock",
     )  # fmt: skip
     def _take_note(self, *_groups):
@@ -358,6 +359,10 @@ class Reader:
         if running := [host for host in self._subjects if host.is_on]:
             self._simulation.replay([Event("come_back", host.name) for host in running])
             raise _DoesNotApply
+
+    @understands("If that node's host is dead, check the status again with its name in timelock_confirmed_down")
+    def _confirm_dead_hosts(self):
+        self._confirmed |= {host.name for host in self._subjects if not host.is_on}
 
     @understands(r"Add that node to the service's group again\. If it is gone for good")
     def _list_again_unless_gone(self):

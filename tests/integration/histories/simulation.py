@@ -400,7 +400,7 @@ class Simulation:
         if not dead or "check the status again with its name" not in self.screen.text:
             return False
         self.type(f"status.yml -e timelock_confirmed_down={','.join(dead)}")
-        if "On the host of" in self.screen.text:
+        if re.search("On the host of|Bring the node into service first", self.screen.text):
             return self.follow_advice()
         self.type("status.yml")
         return False
@@ -420,7 +420,7 @@ class Simulation:
         text, told = self.screen.text, len(self.story)
         if re.search("Stop that client now|stop any job|a client of this service, stop it", text):
             self._stop_unread_clients()
-        if re.search("stop any job|or has no client of the service", text):  # The run sees no session of it.
+        if re.search("stop any (job|that is)|or has no client of the service", text):  # Its address is not named.
             self.happen(Event("stop_stray"))
         if re.search(_ADVICE_TO_RETIRE, text):
             for host in (host for host in self.world.listed if host.number > self.world.size):
@@ -463,4 +463,5 @@ class Simulation:
         is_to_stop = is_suspect or re.search("Stop (that node|it) now|Stop the (service|node if it runs)", said)
         if is_to_stop and host.client:
             return "crash"
-        return "start" if re.search("On the host of|Bring the node into service first", said) else None
+        is_alone = "none of them is an AtlasDB client" in said and not self.world.stray.client
+        return "start" if is_alone or re.search("On the host of|Bring the node into service first", said) else None

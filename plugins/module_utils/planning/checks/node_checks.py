@@ -10,7 +10,6 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE
 from ...findings import DRY_RUN, MISSING_PORT, Finding, build_note
-from ...gate.starts import OLDER_STORE
 from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
@@ -295,9 +294,7 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
     if node.mode in EMBEDDED_MODES and service.is_bound_invalidated:
         return [Refusal(UNHEALTHY_CODE, found, _KEEP_STOPPED_ADVICE)]
     if objection := check_start_by_hand(service, [node.name]):
-        # A node that may be on another source has a refusal of its own, which says what to do about it.
-        first = objection.do if objection.concerns == OLDER_STORE else "Fix the other refusals first."
-        return [Refusal(UNHEALTHY_CODE, f"{found} {objection.found}", f"Do not start it yet. {first}")]
+        return [Refusal(UNHEALTHY_CODE, f"{found} {objection.found}", f"Do not start it yet. {objection.do}")]
     return [Refusal(UNHEALTHY_CODE, found, _UNREADY_PODS_ADVICE if node.workload else do)]
 
 

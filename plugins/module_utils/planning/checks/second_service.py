@@ -35,6 +35,15 @@ def _list_foreign_sessions(service: ServiceFacts) -> list[StoreSession]:
     return [session for session in others if session["address"] not in own]
 
 
+def describe_others(service: ServiceFacts) -> str:
+    """Describe the sessions at the store that no running node accounts for."""
+    view = service.store["view"]
+    ends = Endpoints(view["addresses"], view["ports"]) if view["kind"] == NODES else ()
+    stopped = [node for node in service.nodes if not node.running]
+    hosts = [node.name for node in stopped if any(end in ends for end in node.process.connected_others)]
+    return describe_strangers(_list_foreign_sessions(service), (), hosts)
+
+
 def find_second_timestamp_service(service: ServiceFacts) -> list[Refusal]:
     """Return the gate's refusal of an unknown client, if a run that has died may have left nodes to start."""
     if not service.record.has_unfinished_run or service.is_locked_by_live_run:
@@ -46,11 +55,7 @@ def check_sessions_beside_block(service: ServiceFacts) -> list[Refusal]:
     """Return the refusal that the gate would give if a run, which checks again, found the sessions as they are."""
     if "sessions" not in service.store:
         return []
-    view = service.store["view"]
-    ends = Endpoints(view["addresses"], view["ports"]) if view["kind"] == NODES else ()
-    stopped = [node for node in service.nodes if not node.running]
-    hosts = [node.name for node in stopped if any(end in ends for end in node.process.connected_others)]
-    sessions = SessionsReading(describe_strangers(_list_foreign_sessions(service), (), hosts), None, list_gaps(view))
+    sessions = SessionsReading(describe_others(service), None, list_gaps(service.store["view"]))
     seen = Observations(service.readings, sessions=sessions, confirmed_client=service.confirmed_client)
     return list(filter(None, [find_second_service(service.sources, service.store_reading, seen)]))
 
