@@ -56,6 +56,8 @@ NO_ANSWER = "no answer"
 """Marks the finding that a request to a server has timed out."""
 WRONG_PASSWORD = "wrong password"
 """Marks the finding that a store has rejected a password."""
+MAY_NOT_CONNECT = "may not connect"
+"""Marks the finding that a login lacks the right to connect to its database. Its advice is the grant."""
 NO_PROGRAM = "no program"
 """Marks the finding that a container lacks the program that was to run in it."""
 

@@ -71,7 +71,7 @@ class Postgres:
                 os.chown(path, user, user)
         subprocess.run(
             [self._binaries / "initdb", "-D", self.data, "-U", SUPERUSER, "--auth=scram-sha-256",
-             f"--pwfile={password_file}", "-E", "UTF8", "--locale=C", "--no-sync", "--no-instructions"],
+             f"--pwfile={password_file}", "-E", "UTF8", "--locale=C", "--no-sync"],
             check=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, cwd=self.folder, **_as_user(user),
         )  # fmt: skip
         password_file.unlink()

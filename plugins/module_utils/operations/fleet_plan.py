@@ -18,7 +18,7 @@ from typing import Any, cast
 from ..addresses import split
 from ..announced_waits import announce_end_of_wait, announce_wait
 from ..arguments import KVS, LOGIN, TIMELOCK
-from ..findings import CLUSTER_ROUTE
+from ..findings import CLUSTER_ROUTE, MAY_NOT_CONNECT
 from ..planning import internal_errors
 from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, REPAIRS, ROLL_BACK, ROLLING, WHOLE
 from ..planning.checks.fence import old_login
@@ -78,7 +78,8 @@ def _trial(kvs: dict, old: str, looker: str) -> dict:
         with closing(open_store(kvs)) as store:
             return {"identity": store.identity(), "missing": store.missing_use(old, looker)}
     except Refusal as refusal:
-        return {"refusal": refusal.found}
+        # Other advice is about the run's own login.
+        return {"refusal": refusal.found, "do": refusal.do if refusal.concerns == MAY_NOT_CONNECT else None}
 
 
 STORES_AT_ONCE = 8

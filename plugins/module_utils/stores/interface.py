@@ -104,6 +104,7 @@ class LoginState:
     ``missing_rights`` are the statements that would let our login change this one and make its sessions harmless.
     ``elsewhere`` names other databases in which it has sessions, or other keyspaces in which it has rights.
     ``replicas`` names the standbys, subscribers and backups that are connected with it; None if it may not replicate.
+    ``needs_other_login`` says why our login lacks rights that it should not be given. ``missing_rights`` is empty then.
     """
 
     enabled: bool
@@ -112,6 +113,7 @@ class LoginState:
     missing_rights: list
     elsewhere: list
     replicas: list | None = None
+    needs_other_login: str | None = None
 
     def counts_as_enabled(self, wanted: bool) -> bool:
         """Whether the login counts as enabled. A half-changed login counts as the opposite of ``wanted``."""

@@ -77,6 +77,7 @@ def test_the_rights_as_listed_are_enough_and_the_new_login_uses_the_tables_as_th
     seen = look(fenced, opened)
     assert seen["state"] == {
         "enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": [], "replicas": None,
+        "needs_other_login": None,
     }  # fmt: skip
     assert seen["trial"]["missing"] == [] and seen["trial"]["identity"]["schema"] == "public"
     store = opened(fenced.dba)

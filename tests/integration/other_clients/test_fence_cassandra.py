@@ -203,6 +203,7 @@ def test_the_rights_as_listed_are_enough(fenced, opened):
     assert against(seen) == []
     assert seen["state"] == {
         "enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": [], "replicas": None,
+        "needs_other_login": None,
     }  # fmt: skip
     store = opened(fenced.dba)
     assert store.missing_rights() == []

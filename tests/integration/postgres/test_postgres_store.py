@@ -762,7 +762,7 @@ def test_a_login_that_may_not_make_the_record_is_told_the_grant_that_helps(datab
     store = opened(database.kvs)
     before = database.dump()
     refusal = refused(store.take_lock, {**HOLDER, "run_id": "one"}, "orders", None)
-    grant = f"GRANT CREATE ON DATABASE {database.name} TO {database.name}"
+    grant = f"CREATE SCHEMA IF NOT EXISTS atlasdb_timelock AUTHORIZATION {database.name}"
     assert (refusal.code, grant in refusal.do) == ("kvs-denied", True)
     assert store.missing_rights() == [grant]
     assert database.dump() == before

@@ -193,6 +193,8 @@ def _of_old(look: LoginFenceSnapshot, fenced: bool) -> list:
 def _rights(look: LoginFenceSnapshot) -> list:
     missing = look["state"]["missing_rights"]
     said = f"The run's own database login lacks the privileges to disable or enable the login {look['old']}."
+    if why := look["state"].get("needs_other_login"):
+        return [Refusal("fence-denied", f"{said} {why}")]
     # A login of the service must not become an administrator.
     is_the_services = look.get("user") in (look["old"], look["new"])
     do = None if is_the_services else f"As a database administrator, run: {'; '.join(missing)}."
@@ -202,15 +204,17 @@ def _rights(look: LoginFenceSnapshot) -> list:
 def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
     new, trial = look["new"], look["trial"]
     if "refusal" in trial:
-        return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}")]
+        return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}", trial.get("do"))]
     difference = same_kvs(store["identity"], trial["identity"])
+    grants = f"As a database administrator, run: {'; '.join(trial['missing'])}."
     if difference:
-        do = "Give the new login the same search_path as the old login."
+        # A schema that the login may not use is not in its search path.
+        is_denied = trial["missing"] and not trial["identity"].get("schema")
+        do = grants if is_denied else "Give the new login the same search_path as the old login."
         return [Refusal("fence-login", f"The new login {new} does not reach the service's tables: {difference}.", do)]
     if trial["missing"]:
         found = f"The new login {new} lacks privileges that the service needs."
-        do = f"As a database administrator, run: {'; '.join(trial['missing'])}."
-        return [Refusal("fence-login", found, do, predicts_start=True)]
+        return [Refusal("fence-login", found, grants, predicts_start=True)]
     return []
 
 

@@ -14,7 +14,7 @@ import time
 from contextlib import contextmanager
 from functools import partial
 
-from ...findings import WRONG_PASSWORD
+from ...findings import MAY_NOT_CONNECT, WRONG_PASSWORD
 from ...identity import Identity
 from ...printable import brief
 from ...refusal import Refusal
@@ -23,6 +23,7 @@ from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
 from .driver import errors, psycopg
 from .parameters import build_connection_parameters, parse_kvs_hosts, pg_variable_hider
+from .sql_text import as_one_line, quote_name
 from .trusted_path import PIN_PATH_SQL, USUAL_PATH_SQL
 from .withheld import START_TIME_SQL, SYSTEM_IDENTIFIER_SQL, TIMELINE_SQL, query_rows_if_allowed, query_value_if_allowed
 
@@ -64,6 +65,7 @@ _KEEP = (
 )
 
 _WRONG_PASSWORD = re.compile("(password|SASL|LDAP|PAM) authentication failed")
+_DENIED_OBJECT = re.compile(r"permission denied for (?:(?:function|aggregate) (\w+)|(?:view|table|relation) (pg_\w+))")
 _FREE_SPACE = "Free space on the database server's disk, or enlarge it."
 _OVERRIDES = "atlasdb_kvs_overrides"
 _ADVICE = {
@@ -80,7 +82,6 @@ _ADVICE = {
     "no such user": f"Add the login to the pooler's list of users, or bypass the pooler with port in {_OVERRIDES}.",
     "is not permitted to log in": f"If a fence has disabled that login, give the run another in {_OVERRIDES}."
     " Otherwise enable it with ALTER ROLE ... LOGIN.",
-    "permission denied for database": "Allow the login to connect, with GRANT CONNECT ON DATABASE.",
     "too many connections for role": "Raise the login's limit with ALTER ROLE ... CONNECTION LIMIT: the run needs"
     f" two connections more than the nodes. Or give the run a login of its own in {_OVERRIDES}.",
     "too many connections for database": "Raise the database's limit with ALTER DATABASE ... CONNECTION LIMIT: the"
@@ -100,6 +101,10 @@ _ADVICE = {
 
 class ConnectionLost(Refusal):
     """The connection broke inside a transaction, whose outcome is unknown until it is read back."""
+
+
+class LacksPrivilege(Refusal):
+    """A statement was denied the use of a table or schema. The catalog tells what would allow it."""
 
 
 class _StandbyAway(Refusal):
@@ -319,6 +324,9 @@ class PostgresConnection:
             stray = stray_space(self._kvs.get("password")) if concerns else None
             if stray:
                 return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1], concerns)
+            if "permission denied for database" in said or "does not have CONNECT privilege" in said:
+                grant = f"GRANT CONNECT ON DATABASE {quote_name(self._kvs['database'])} TO {quote_name(self.user)}"
+                return Refusal("kvs-denied", found, f"As the owner of the database, run: {grant}.", MAY_NOT_CONNECT)
             return Refusal("kvs-denied", found, _to_get_in(said), concerns)
         if all("hot standby" in one for one in reasons):
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
@@ -344,7 +352,8 @@ class PostgresConnection:
             return self._lock_held()
         if isinstance(error, errors.InsufficientPrivilege):
             found = f"The login {self.user} lacks a privilege on {self.where}: {reason}."
-            return Refusal("kvs-denied", found, _to_be_allowed(_lines(error)[0], self.user))
+            do = self._to_be_allowed(_lines(error)[0])
+            return Refusal("kvs-denied", found, do) if do else LacksPrivilege("kvs-denied", found)
         # Since version 14 a server tells each session whether it is a standby.
         on_standby = self._connection.info.parameter_status("in_hot_standby") == "on" or "recovery" in reason
         if on_standby and isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
@@ -356,6 +365,31 @@ class PostgresConnection:
         if awaits_promotion or (error.sqlstate or "").startswith(_PASSING):
             return Refusal("kvs-unreachable", found, "That may be temporary. If not, fix it on the database server.")
         return Refusal(REJECTED, found, _FREE_SPACE if isinstance(error, errors.DiskFull) else None)
+
+    def _to_be_allowed(self, reason: str) -> str | None:
+        """The advice for a function, or a view of the server's own, that the login may not use."""
+        found = _DENIED_OBJECT.search(reason)
+        if not found:
+            return None
+        function, view = found.groups()
+        rights = [f"EXECUTE ON FUNCTION {name}" for name in self._name_function(function)] if function else []
+        grants = [f"GRANT {right} TO {quote_name(self.user)}" for right in rights or [f"SELECT ON {view}"]]
+        return f"The run needs that privilege. As a database administrator, run: {'; '.join(grants)}."
+
+    def _name_function(self, name: str) -> list:
+        """What GRANT takes for a function: its name, or if that is not unique, the signatures that are withheld."""
+        try:
+            with patience(self._connection), self._connection.transaction():
+                self._connection.execute(PIN_PATH_SQL)
+                rows = self._connection.execute(
+                    "SELECT oid::regprocedure::text, has_function_privilege(oid, 'EXECUTE') FROM pg_proc"
+                    " WHERE proname = %s ORDER BY 1",
+                    (name,),
+                ).fetchall()
+        except psycopg.Error:
+            return [name]
+        withheld = [as_one_line(signature) for signature, is_allowed in rows if not is_allowed]
+        return withheld if withheld and len(rows) > 1 else [name]
 
     def _told(self, reason: str) -> str:
         secret = self._kvs.get("password")
@@ -412,18 +446,6 @@ def _lines(error) -> list:
 def _to_get_in(reason: str) -> str | None:
     """The advice for a connection that was not made; None if the code's own fits."""
     return next((do for words, do in _ADVICE.items() if re.search(words, reason)), None)
-
-
-def _to_be_allowed(reason: str, user: str) -> str | None:
-    """The advice for a function or view of the server's own that a login may not use."""
-    found = re.search(
-        r"permission denied for (?:(?:function|aggregate) (\w+)|(?:view|table|relation) (pg_\w+))", reason
-    )
-    if not found:
-        return None
-    right = f"EXECUTE ON FUNCTION {found[1]}" if found[1] else f"SELECT ON {found[2]}"
-    quoted = user.replace('"', '""')
-    return f'The run needs that privilege. As a database administrator, run: GRANT {right} TO "{quoted}".'
 
 
 def _of_each_address(error) -> list:

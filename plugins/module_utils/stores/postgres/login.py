@@ -12,36 +12,28 @@ from __future__ import annotations
 
 from ..interface import LoginState
 from .driver import sql
+from .roles import Catalog, Remedy, Role
 from .withheld import query_rows_if_allowed
-
-_ALTERS_REPLICATION_SINCE = 160000
-"""Before that version, only a superuser may alter a role that has REPLICATION."""
 
 
 def state(cursor, login: str) -> LoginState | None:
     """The state of ``login``, or None if there is no such role. Writes nothing."""
+    catalog = Catalog(cursor)
+    role, own_role = catalog.find_role(login), catalog.own_role()
+    if role is None:
+        return None
     cursor.execute(
-        "SELECT r.rolcanlogin, r.rolname = session_user, quote_ident(r.rolname), quote_ident(current_user),"
-        " r.rolreplication, me.rolsuper, r.rolsuper, me.rolcreaterole,"
-        # Since version 16, CREATEROLE covers only the roles granted with ADMIN OPTION.
-        " current_setting('server_version_num')::int < 160000 OR pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION'),"
-        " pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'),"
+        "SELECT rolcanlogin, rolname = session_user, rolreplication,"
         " ARRAY(SELECT DISTINCT datname::text FROM pg_stat_activity"
         "  WHERE usesysid = r.oid AND datname <> current_database() ORDER BY 1)"
-        " FROM pg_roles r JOIN pg_roles me ON me.rolname = current_user WHERE r.rolname = %s",
+        " FROM pg_roles r WHERE rolname = %s",
         (login,),
     )
-    row = cursor.fetchone()
-    if row is None:
-        return None
-    enabled, own, name, user, replicates, is_super, of_super, *rights, elsewhere = row
-    ending = "pg_terminate_backend"
-    cursor.execute("SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc WHERE proname = %s", (ending,))
-    to_end = [] if cursor.fetchone()[0] else [f"GRANT EXECUTE ON FUNCTION {ending} TO {user}"]
-    missing = _missing(name, user, is_super, of_super, *rights) + to_end
-    if replicates and not (is_super or of_super) and cursor.connection.info.server_version < _ALTERS_REPLICATION_SINCE:
-        missing.append(f"ALTER ROLE {name} NOREPLICATION")
-    replicas = _replicas(cursor, login) if replicates or of_super else None
+    enabled, own, replicates, elsewhere = cursor.fetchone()
+    replicas = _replicas(cursor, login) if replicates or role.is_superuser else None
+    missing = [] if own_role.is_superuser else _missing(catalog, role, own_role, replicates)
+    if why := _explain_need_of_other_login(catalog, role, own_role, bool(missing)):
+        return LoginState(enabled, not enabled, own, [], elsewhere, replicas, why)
     return LoginState(enabled, not enabled, own, missing, elsewhere, replicas)
 
 
@@ -53,41 +45,44 @@ def _replicas(cursor, login: str) -> list:
     return sorted(name or "an unnamed client" for (name,) in rows or [])
 
 
-def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bool, rules: bool, ends: bool) -> list:
-    """The statements that would let the collection's login alter the role and end its sessions."""
-    if is_super:
-        return []
-    if of_super:
-        return [f"ALTER ROLE {user} SUPERUSER"]
-    missing = [] if may_alter else [f"ALTER ROLE {user} CREATEROLE"]
-    return missing + ([] if rules and ends else [f"GRANT {name} TO {user} WITH ADMIN OPTION"])
+def _missing(catalog: Catalog, role: Role, own_role: Role, replicates: bool) -> list:
+    """The statements that would let the collection's login, which is no superuser, alter the role and end sessions."""
+    remedy = Remedy(catalog)
+    catalog.cursor.execute(
+        "SELECT rolcreaterole, pg_has_role('pg_signal_backend', 'USAGE'),"
+        " (SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc WHERE proname = 'pg_terminate_backend')"
+        " FROM pg_roles WHERE rolname = current_user"
+    )
+    ((may_alter_roles, may_signal_all, may_call),) = catalog.cursor.fetchall()
+    if not may_alter_roles:
+        remedy.add(f"ALTER ROLE {own_role.quoted} CREATEROLE")
+    if catalog.has_membership_options and not catalog.may_administer(own_role, role):
+        inheriting = "" if own_role.inherits and not catalog.is_member(own_role, role) else ", INHERIT TRUE"
+        remedy.add(f"GRANT {role.quoted} TO {own_role.quoted} WITH ADMIN OPTION{inheriting}")
+    elif not may_signal_all and not catalog.has_rights_of(own_role, role):
+        remedy.join(own_role, role)
+    if not may_call:
+        remedy.add(f"GRANT EXECUTE ON FUNCTION pg_terminate_backend TO {own_role.quoted}")
+    # Before version 16, only a superuser may alter a role that has REPLICATION.
+    if replicates and not catalog.has_membership_options:
+        remedy.add(f"ALTER ROLE {role.quoted} NOREPLICATION")
+    return remedy.statements
+
+
+def _explain_need_of_other_login(catalog: Catalog, role: Role, own_role: Role, lacks_rights: bool) -> str | None:
+    """Why the collection's login should not be given what it lacks to shut the role out; None if it may."""
+    if role.is_superuser and not own_role.is_superuser:
+        return f"{role.name} is a superuser, which only a superuser can disable."
+    if not lacks_rights or role == own_role:
+        return None
+    if role.is_administrator:
+        return f"{role.name} is an administrator, so use a superuser for that."
+    if catalog.is_member(role, own_role):
+        return f"{role.name} is a member of {own_role.name}, and would become an administrator with it."
+    return None
 
 
 def put(cursor, login: str, enabled: bool) -> None:
     """Allow or forbid the role to log in."""
     statement = sql.SQL("ALTER ROLE {} LOGIN" if enabled else "ALTER ROLE {} NOLOGIN")
     cursor.execute(statement.format(sql.Identifier(login)))
-
-
-def missing_use(cursor, schema: str, old: str, looker: str) -> list:
-    """The statements that would let this login use the tables in ``schema`` as their owner does, and make others there.
-
-    AtlasDB creates, alters and drops tables, so read and write rights are not enough. ``old`` must be able to use new
-    tables too, since the service may go back to it. The login ``looker`` must see where this login connects from.
-    """
-    cursor.execute(
-        "SELECT DISTINCT"
-        " format('GRANT %%s TO %%s', quote_ident(pg_get_userbyid(c.relowner)), quote_ident(session_user))"
-        " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
-        " WHERE n.nspname = %s AND c.relkind IN ('r', 'p', 'S') AND NOT pg_has_role(c.relowner, 'USAGE')"
-        " UNION ALL SELECT format('GRANT USAGE, CREATE ON SCHEMA %%s TO %%s', quote_ident(n.nspname),"
-        " quote_ident(session_user)) FROM pg_namespace n WHERE n.nspname = %s"
-        " AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE'))"
-        " UNION ALL SELECT format('ALTER ROLE %%s SET role TO %%s', quote_ident(session_user), quote_ident(rolname))"
-        " FROM pg_roles WHERE rolname = %s AND NOT pg_has_role(oid, current_user, 'USAGE')"
-        " UNION ALL SELECT format('GRANT %%s TO %%s', quote_ident(session_user), quote_ident(rolname)) FROM pg_roles"
-        " WHERE rolname = %s AND NOT (pg_has_role(oid, session_user, 'USAGE')"
-        "  OR pg_has_role(oid, 'pg_read_all_stats', 'USAGE'))",
-        (schema, schema, old, looker),
-    )
-    return [statement for (statement,) in cursor.fetchall()]

@@ -17,6 +17,7 @@ from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, THE_STORE, WAY_BACK
 from . import record as postgres_record
 from .driver import Cursor
+from .sql_text import as_one_line
 from .table import LEGACY, LIVE
 from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
@@ -157,8 +158,8 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
         on_publisher.append(
             f"COMMENT ON COLUMN {table.name}.{table.column} IS '{_PREPARED_COMMENT_PREFIX}{', '.join(slots)}'"
         )
-    do = f"On each subscriber run: {'; '.join(on_subscribers)}."
-    do += f" Then on the publisher run: {'; '.join(on_publisher)}." if on_publisher else ""
+    do = f"On each subscriber run: {as_one_line('; '.join(on_subscribers))}."
+    do += f" Then on the publisher run: {as_one_line('; '.join(on_publisher))}." if on_publisher else ""
     if record_publications and not record and slots:
         found = (
             f"The run creates the table {_RECORD_TABLE}. The publication {_join_publication_names(record_publications)}"
@@ -190,7 +191,7 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
 def _report_missing_replica_identity(table: _PublishedTable) -> list[Finding]:
     found = f"{table.name} is published without a replica identity, so embedded nodes cannot update the bound in it."
     if table.drop_column_lists_sql:
-        do = f"Run: {'; '.join([*table.drop_column_lists_sql, table.replica_identity_sql])}."
+        do = f"Run: {as_one_line('; '.join([*table.drop_column_lists_sql, table.replica_identity_sql]))}."
         return [Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK)]
     do = f"No action is needed: a run that needs one executes {table.replica_identity_sql}."
     return [Finding("", found, do, NOTE, ANY_RUN)]

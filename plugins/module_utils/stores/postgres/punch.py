@@ -66,8 +66,13 @@ def read_punch_rows_up_to(
     return rows_by_time
 
 
+def punch_table_name(name: str) -> str:
+    """Return the name of the punch table that belongs to the timestamp table ``name``."""
+    return name[: -len("_timestamp")] + "_punch"
+
+
 def _find_punch_table(cursor: Cursor, place: Place, name: str) -> sql.Identifier | None:
-    schema, punch = place.schema or "", name[: -len("_timestamp")] + "_punch"
+    schema, punch = place.schema or "", punch_table_name(name)
     require_no_code(cursor, schema, punch, only_reads=True)
     cursor.execute("SELECT to_regclass(format('%%I.%%I', %s::text, %s::text)) IS NOT NULL", (schema, punch))
     return sql.Identifier(schema, punch) if cursor.fetchone() == (True,) else None

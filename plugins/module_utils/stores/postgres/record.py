@@ -18,6 +18,7 @@ from ...refusal import Refusal
 from .. import lock
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from .attached_code import check_code_on_creation, require_no_code
+from .roles import Catalog, Remedy, Role
 from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
@@ -30,6 +31,20 @@ _MAKE_TABLE = (
 )
 LET_ALL_READ = (f"GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC", f"GRANT SELECT ON {_TABLE} TO PUBLIC")
 MAKE = (f"CREATE SCHEMA IF NOT EXISTS {SCHEMA}", _MAKE_TABLE, *LET_ALL_READ)
+_RIGHTS_SQL = """
+WITH ours (name) AS (VALUES (current_user), (%(keeper)s::name))
+SELECT n.oid IS NOT NULL, EXISTS (SELECT FROM ours WHERE has_database_privilege(name, current_database(), 'CREATE')),
+    ARRAY(
+        SELECT wanted FROM unnest(ARRAY['USAGE', 'CREATE']) wanted WHERE (wanted = 'USAGE' OR c.oid IS NULL)
+        AND NOT (SELECT bool_or(has_schema_privilege(name, n.oid, wanted)) FROM ours)
+    ), ARRAY(
+        SELECT wanted FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE']) wanted
+        WHERE NOT (SELECT bool_or(has_table_privilege(name, c.oid, wanted)) FROM ours)
+    )
+FROM (SELECT 1) one LEFT JOIN pg_namespace n ON n.nspname = %(schema)s
+LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'record' AND c.relkind = 'r'
+"""
+"""Nothing is lacked on what does not exist. Each right is asked for by itself: a list is true if any one is held."""
 
 
 def making(cursor) -> list:
@@ -49,32 +64,24 @@ def oid(cursor) -> int | None:
     return cursor.fetchone()[0]
 
 
-def missing_rights(cursor) -> list:
-    """The statements that would let the login keep a record here; none where it may."""
-    # Each right is checked separately: a call with a list is true if any one of them is held.
-    cursor.execute(
-        "SELECT n.oid IS NOT NULL, c.oid IS NOT NULL,"
-        " coalesce(has_schema_privilege(n.oid, 'USAGE'), false),"
-        " coalesce(has_schema_privilege(n.oid, 'CREATE'), false),"
-        " coalesce((SELECT bool_and(has_table_privilege(c.oid, wanted))"
-        "  FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE']) wanted), false),"
-        " has_database_privilege(current_database(), 'CREATE'),"
-        " quote_ident(current_database()), quote_ident(current_user)"
-        " FROM (SELECT 1) one LEFT JOIN pg_namespace n ON n.nspname = %s"
-        " LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'record' AND c.relkind = 'r'",
-        (SCHEMA,),
-    )
-    schema, table, may_use, may_make, may_write, may_make_schema, database, user = cursor.fetchone()
-    if not schema:
-        return [] if may_make_schema else [f"GRANT CREATE ON DATABASE {database} TO {user}"]
-    missing = []
-    if not may_use:
-        missing.append(f"GRANT USAGE ON SCHEMA {SCHEMA} TO {user}")
-    if not table and not may_make:
-        missing.append(f"GRANT CREATE ON SCHEMA {SCHEMA} TO {user}")
-    if table and not may_write:
-        missing.append(f"GRANT SELECT, INSERT, UPDATE ON {_TABLE} TO {user}")
-    return missing
+def get_write_rights(catalog: Catalog, remedy: Remedy, keeper: Role | None = None) -> None:
+    """Add to the ``remedy`` what lets the login keep a record here. It has, or gets, the rights of the ``keeper``."""
+    (row,) = catalog.cursor.execute(_RIGHTS_SQL, {"schema": SCHEMA, "keeper": keeper and keeper.name}).fetchall()
+    has_schema, may_make_schema, lacked_on_schema, lacked_on_table = row
+    if not has_schema and not may_make_schema:
+        owner, (_database, database_owner) = keeper or catalog.own_role(), catalog.read_database()
+        remedy.add(f"CREATE SCHEMA IF NOT EXISTS {SCHEMA} AUTHORIZATION {owner.quoted}", database_owner, owner.oid)
+    if (lacked_on_schema or lacked_on_table) and (schema := catalog.find_schema(SCHEMA)):
+        remedy.grant(lacked_on_schema, schema, catalog.own_role())
+        for table in catalog.list_tables(schema, "record"):
+            remedy.grant(lacked_on_table, table, catalog.own_role())
+
+
+def _require_rights(cursor) -> None:
+    catalog = Catalog(cursor)
+    remedy = Remedy(catalog)
+    get_write_rights(catalog, remedy)
+    lock.require_rights(remedy.statements)
 
 
 def check_creation(cursor) -> list[Finding]:
@@ -84,7 +91,7 @@ def check_creation(cursor) -> list[Finding]:
 
 def _require_usable(cursor, to_write: bool) -> None:
     """Refuse unless the login may use the table, and that runs no service's code. The lock keeps triggers away."""
-    lock.require_rights(missing_rights(cursor))
+    _require_rights(cursor)
     if to_write:
         cursor.execute(f"LOCK TABLE {_TABLE} IN ROW EXCLUSIVE MODE")
     require_no_code(cursor, SCHEMA, "record")
@@ -123,7 +130,7 @@ def take_lock(
 ) -> HandoverRecord:  # fmt: skip
     """See Store.take_lock."""
     if not oid(cursor):
-        lock.require_rights(missing_rights(cursor))
+        _require_rights(cursor)
         for finding in check_creation(cursor):
             raise Refusal(finding.code, finding.found, finding.do)
         # Concurrent creation of the table would fail.

@@ -11,6 +11,7 @@ would miss those that are made later, and keep the others from being dropped.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from ...findings import NOTE, Finding
@@ -20,6 +21,7 @@ from .attached_code import may_give_to_service
 from .driver import Cursor
 from .record import LET_ALL_READ, SCHEMA
 from .replayed_locks import may_standby_replay_locks
+from .roles import Catalog, Remedy
 from .withheld import execute_if_accepted, query_rows_if_allowed
 
 _ACCESS_SQL = """
@@ -36,14 +38,14 @@ SELECT ARRAY(
       WHERE other.relkind = 'r' AND other.relname LIKE '%%_timestamp' AND other.relowner <> bound.relowner),
   pg_has_role(n.nspowner, 'USAGE') AND pg_has_role(coalesce(c.relowner, n.nspowner), 'USAGE'),
   has_database_privilege(bound.relowner, current_database(), 'CREATE'),
-  quote_ident(current_database())
+  n.nspowner::bigint, c.relowner::bigint, bound.relowner::bigint
 FROM pg_class bound LEFT JOIN pg_namespace n ON n.nspname = %s
 LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'record' WHERE bound.oid = %s::oid
 """
 
 
 class _Access(NamedTuple):
-    """Who may read the record, and who owns it. Names of ``owner`` and ``database`` are quoted for SQL."""
+    """Who may read the record, and who owns it. The name of ``owner`` is quoted for SQL."""
 
     locked_out: list[str]
     """The logins that may read the timestamp table, but not the record."""
@@ -56,7 +58,9 @@ class _Access(NamedTuple):
     """Whether the record can go to ``owner``: its present owner keeps its rights, and no other service has a claim."""
     may_grant: bool | None
     may_owner_make_schema: bool
-    database: str
+    schema_owner_oid: int | None
+    table_owner_oid: int | None
+    owner_oid: int
 
     @property
     def change_owner_sql(self) -> list[str]:
@@ -89,20 +93,33 @@ def check_record_access(cursor: Cursor, oid: int | None) -> list[Finding]:
     if access is None:
         return []
     findings = []
+    catalog = Catalog(cursor)
+    database, database_owner = catalog.read_database()
+    present_owners = list(filter(None, (access.schema_owner_oid, access.table_owner_oid)))
     if access.locked_out and (access.has_table or not access.may_grant):
         logins = brief(", ".join(access.locked_out))
         found = f"pg_dump of this database fails for {logins}, for lack of read access to the schema {SCHEMA}."
         if not access.has_table:
             found = f"After the first run, {found}"
-        do = f"As a database administrator, run: {'; '.join(LET_ALL_READ if access.has_table else LET_ALL_READ[:1])}."
+        grants = LET_ALL_READ if access.has_table else LET_ALL_READ[:1]
+        do = f"As a database administrator, run: {_spell(catalog, grants, present_owners)}."
         do += " The next run that takes the service's lock tries that itself." if access.may_grant else ""
         findings.append(Finding("", found, do, NOTE, THE_STORE))
     if access.needs_owner:
         found = f"The login {access.owner} cannot restore a dump of this database: it does not own the schema {SCHEMA}."
-        do = f"As a database administrator, while no backup runs, run: {'; '.join(access.change_owner_sql)}."
+        change = _spell(catalog, access.change_owner_sql, [*present_owners, access.owner_oid, database_owner])
+        do = f"As a database administrator, while no backup runs, run: {change}."
         findings.append(Finding("", found, do, NOTE, THE_STORE))
     if not access.may_owner_make_schema:
         found = f"A run adds the schema {SCHEMA}, which {access.owner} may not create when it restores a dump."
-        do = f"If that login restores dumps, run: GRANT CREATE ON DATABASE {access.database} TO {access.owner}."
+        grant = _spell(catalog, [f"GRANT CREATE ON DATABASE {database} TO {access.owner}"], [database_owner])
+        do = f"If that login restores dumps, run: {grant}."
         findings.append(Finding("", found, do, NOTE, ANY_RUN))
     return [one.copy_with(found=f"{one.found} The run is not affected.") for one in findings]
+
+
+def _spell(catalog: Catalog, statements: Sequence[str], needed_roles: list[int]) -> str:
+    remedy = Remedy(catalog)
+    for statement in statements:
+        remedy.add(statement, *needed_roles)
+    return "; ".join(remedy.statements)

@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED
 from .driver import Cursor
+from .sql_text import quote_name
 from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
@@ -66,7 +67,7 @@ def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str
             f"The database ends idle sessions of the login {login} after {idle}{'ms' if idle.isdecimal() else ''}"
             f" ({_IDLE_TIMEOUT_SETTING}), so the run may miss an idle client."
         )
-        role, database = ('"' + name.replace('"', '""') + '"' for name in (login, cursor.connection.info.dbname))
+        role, database = map(quote_name, (login, cursor.connection.info.dbname))
         do = (
             f"Until the run has ended, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE_TIMEOUT_SETTING} = 0."
             " That applies only to new sessions, so wait until each node has opened one."

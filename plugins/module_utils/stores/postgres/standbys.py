@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from ...findings import NOT_CHECKED_PREFIX, UNCHECKED, Finding
 from ..interface import ANY_RUN, Standby
 from .driver import Cursor
+from .sql_text import quote_name
 from .withheld import WAL_POSITION_SQL, query_rows_if_allowed, query_value_if_allowed
 
 STANDBY_UNAVAILABLE_CODE = "kvs-standby-away"
@@ -113,7 +114,7 @@ class ReplicationStatus:
             if receiver.streams and receiver.replays
         )
 
-    def check_standbys(self) -> list[Finding]:
+    def check_standbys(self, service_login: str) -> list[Finding]:
         """Return a finding if synchronous standbys are missing, or if a standby's WAL position cannot be read."""
         missing = self.describe_missing_standbys()
         if missing:
@@ -122,7 +123,10 @@ class ReplicationStatus:
             receiver.name for receiver in self.list_standby_states(self.position) if receiver.has_it is None
         )
         found = f"{NOT_CHECKED_PREFIX}whether a change of the bound reaches the standby {hidden}."
-        do = f"The run continues. To let the run wait for that standby, run: GRANT pg_read_all_stats TO {self.login}."
+        remedy = f"run: GRANT pg_read_all_stats TO {quote_name(self.login)}"
+        if self.login == service_login:  # It would see the statements of all other logins.
+            remedy = "give the standby a replication slot, or the run a login of its own that has pg_read_all_stats"
+        do = f"The run continues. To let the run wait for that standby, {remedy}."
         return [Finding("", found, do, UNCHECKED, ANY_RUN)] if hidden and self.position is not None else []
 
 
@@ -139,7 +143,7 @@ def read_replication_status(cursor: Cursor) -> ReplicationStatus:
         " WHERE r.pid IS NOT NULL OR s.restart_lsn IS NOT NULL ORDER BY 1, r.pid",
     )
     receivers = tuple(WalReceiver(*row) for row in rows or [])
-    cursor.execute("SELECT current_setting('synchronous_standby_names'), quote_ident(session_user)")
+    cursor.execute("SELECT current_setting('synchronous_standby_names'), session_user")
     ((setting, login),) = cursor.fetchall()
     return ReplicationStatus(
         setting, query_value_if_allowed(cursor, WAL_POSITION_SQL), receivers, login, listed=rows is not None

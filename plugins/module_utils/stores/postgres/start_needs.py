@@ -10,65 +10,98 @@ the error that these exist already (PostgresTableInitializer, InDbTimestampBound
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from ...findings import WOULD_NOT_START, Finding
 from ...node.postgres.client import APPLICATION_NAME
 from ..interface import StartingClients
 from .driver import Cursor
-from .search_path import find_effective_role
+from .roles import Catalog, Remedy, Role, Schema
 from .settings import read_login_settings
 from .withheld import query_rows_if_allowed
 
-_MISSING = """
+_LOGIN_SQL = """
 WITH login AS (
     SELECT r.*, least(sessions, %(clients)s) AS needed FROM pg_roles r, LATERAL (
         SELECT count(*) AS sessions FROM pg_stat_activity WHERE usesysid = r.oid AND datname = current_database()
         AND strpos(application_name, %(own)s) <> 1
     ) counted WHERE rolname = %(login)s AND (sessions > 0 OR %(is_fenced)s)
-), acting AS (SELECT r.oid, r.rolname FROM pg_roles r, login WHERE r.rolname = %(role)s
-), place AS (SELECT oid, nspname FROM pg_namespace WHERE nspname = %(schema)s)
-SELECT format('ALTER ROLE %%I LOGIN', rolname) FROM login WHERE NOT (rolcanlogin OR %(is_fenced)s)
-UNION ALL SELECT format('ALTER ROLE %%I CONNECTION LIMIT -1', rolname) FROM login
-    WHERE rolconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper
-UNION ALL SELECT format('ALTER DATABASE %%I CONNECTION LIMIT -1', datname) FROM login, pg_database
-    WHERE datname = current_database() AND datconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper
-UNION ALL SELECT format('GRANT CONNECT ON DATABASE %%I TO %%I', current_database(), rolname) FROM login
-    WHERE NOT has_database_privilege(oid, current_database(), 'CONNECT')
-UNION ALL SELECT format('GRANT CREATE ON SCHEMA %%I TO %%I', nspname, rolname) FROM acting, place
-    WHERE NOT has_schema_privilege(acting.oid, place.oid, 'CREATE')
-UNION ALL SELECT format('ALTER TABLE %%I._metadata OWNER TO %%I', nspname, rolname) FROM acting, place, pg_class
-    WHERE relnamespace = place.oid AND relname = '_metadata' AND %(table)s = '_timestamp'
-    AND NOT pg_has_role(acting.oid, relowner, 'USAGE')
-UNION ALL SELECT format('GRANT %%s ON %%I.%%I TO %%I', privilege, nspname, relname, rolname)
-    FROM acting, place, pg_class c JOIN (VALUES
-        (%(table)s, 'SELECT'), (%(table)s, 'UPDATE'), ('dual', 'SELECT'), ('dual', 'INSERT'),
-        ('pt_retriable_txn_log_v1', 'INSERT')
-    ) AS needed (name, privilege) ON c.relname = needed.name
-    WHERE relnamespace = place.oid AND NOT has_any_column_privilege(acting.oid, c.oid, privilege)
+)
+SELECT quote_ident(rolname), rolcanlogin OR %(is_fenced)s, rolconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper,
+    datconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper, has_database_privilege(login.oid, datname, 'CONNECT')
+FROM login, pg_database WHERE datname = current_database()
 """
-"""A login without a session may be only a pooler's name, and clients that outnumber their sessions share them. With a
-table prefix, _metadata may be another service's."""
-_JOIN_OWNER = """
-SELECT format('GRANT %%s TO %%I', relowner::regrole, r.rolname), pg_has_role(relowner, r.oid, 'MEMBER'),
-    format('REVOKE %%I FROM %%s', r.rolname, relowner::regrole)
-FROM pg_roles r, pg_namespace n JOIN pg_class c ON c.relnamespace = n.oid
-WHERE r.rolname = %(role)s AND nspname = %(schema)s AND relname = %(table)s
-AND NOT pg_has_role(r.oid, relowner, 'USAGE') AND relowner = (SELECT oid FROM pg_roles WHERE rolname = %(present)s)
-"""
-"""For a fenced login whose tables were given to its successor. Two roles cannot be members of each other."""
+"""A login without a session may be only a pooler's name, and clients that outnumber their sessions share them."""
+
+
+class _LoginLimits(NamedTuple):
+    quoted: str
+    may_log_in: bool
+    is_limited: bool
+    is_database_limited: bool
+    may_connect: bool
 
 
 def check_rights_for_start(
-    cursor: Cursor, present: str, schema: str | None, table: str, clients: StartingClients
+    cursor: Cursor, present: str, schema_name: str | None, table: str, clients: StartingClients
 ) -> list[Finding]:
     """Return a refusal if the ``clients``, with their ``present`` or fenced login, could not start."""
     login, is_fenced = clients.fenced_login or present, bool(clients.fenced_login)
-    settings = read_login_settings(cursor, login)
-    role = None if settings is None else find_effective_role(cursor, login, settings.get("role", "none"))
-    values = {"login": login, "role": role, "schema": schema, "table": table, "clients": clients.count}
-    rows = query_rows_if_allowed(cursor, _MISSING, {**values, "own": APPLICATION_NAME, "is_fenced": is_fenced})
-    if rows and is_fenced and (joining := cursor.execute(_JOIN_OWNER, {**values, "present": present}).fetchone()):
-        grant, is_circular, revoke = joining
-        rows = [(revoke,)] * is_circular + [(grant,)]
+    values = {"login": login, "clients": clients.count, "own": APPLICATION_NAME, "is_fenced": is_fenced}
+    rows = query_rows_if_allowed(cursor, _LOGIN_SQL, values)
+    if not rows:
+        return []
+    catalog = Catalog(cursor)
+    remedy = Remedy(catalog)
+    _get_connection(catalog, remedy, _LoginLimits(*rows[0]))
+    schema = catalog.find_schema(schema_name)
+    role = None if read_login_settings(cursor, login) is None else catalog.find_acting_role(login)
+    if schema and role:
+        _get_tables(catalog, remedy, schema, table, role)
+        if remedy.statements and is_fenced:
+            remedy = _join_successor(catalog, schema, table, role, present) or remedy
     found = f"The login {login} lacks database privileges that AtlasDB needs at each start."
-    do = f"As a database administrator, run: {'; '.join(row[0] for row in rows or ())}."
-    return [Finding(WOULD_NOT_START, found, do)] if rows else []
+    do = f"As a database administrator, run: {'; '.join(remedy.statements)}."
+    return [Finding(WOULD_NOT_START, found, do)] if remedy.statements else []
+
+
+def _get_connection(catalog: Catalog, remedy: Remedy, login: _LoginLimits) -> None:
+    database, owner = catalog.read_database()
+    if not login.may_log_in:
+        remedy.add(f"ALTER ROLE {login.quoted} LOGIN")
+    if login.is_limited:
+        remedy.add(f"ALTER ROLE {login.quoted} CONNECTION LIMIT -1")
+    if login.is_database_limited:
+        remedy.add(f"ALTER DATABASE {database} CONNECTION LIMIT -1", owner)
+    if not login.may_connect:
+        remedy.add(f"GRANT CONNECT ON DATABASE {database} TO {login.quoted}", owner)
+
+
+def _get_tables(catalog: Catalog, remedy: Remedy, schema: Schema, timestamp_table: str, role: Role) -> None:
+    remedy.grant(catalog.list_lacking([role], schema, "CREATE"), schema, role)
+    # With a table prefix, _metadata may be another service's.
+    for table in catalog.list_tables(schema, "_metadata") if timestamp_table == "_timestamp" else []:
+        if not catalog.has_rights_of(role, catalog.role(table.owner)):
+            remedy.hand_over(table, role)
+    needs = {
+        timestamp_table: ("SELECT", "UPDATE"),
+        "dual": ("SELECT", "INSERT"),
+        "pt_retriable_txn_log_v1": ("INSERT",),
+    }
+    for name, privileges in needs.items():
+        for table in catalog.list_tables(schema, name):
+            remedy.grant(catalog.list_lacking_on_all_columns(role, table, *privileges), table, role)
+
+
+def _join_successor(catalog: Catalog, schema: Schema, table: str, fenced: Role, present: str) -> Remedy | None:
+    """Return the remedy for a ``fenced`` login whose tables were given to its successor, unless that has more power."""
+    successor = catalog.find_role(present)
+    if successor is None or successor.is_administrator or catalog.has_rights_of(fenced, successor):
+        return None
+    if successor.oid not in [found.owner for found in catalog.list_tables(schema, table)]:
+        return None
+    remedy = Remedy(catalog)
+    if catalog.is_member(successor, fenced):
+        remedy.add(f"REVOKE {fenced.quoted} FROM {successor.quoted}")
+    remedy.join(fenced, successor)
+    return remedy

@@ -49,8 +49,10 @@ from . import (
     withheld as postgres_withheld,
 )
 from .attached_code import check_code_on_writes
-from .connection import ConnectionLost, PostgresConnection
+from .connection import ConnectionLost, LacksPrivilege, PostgresConnection
+from .new_login import list_missing_use
 from .parameters import parse_kvs_hosts
+from .run_rights import list_missing_rights
 from .start_needs import check_rights_for_start
 from .table import LEGACY, LIVE, Place
 from .trusted_path import usual_search_path
@@ -87,7 +89,12 @@ class PostgresStore(Store):
         return self._found
 
     def _read_at_place(self, look):
-        return self._connection.read(lambda cursor: look(cursor, self._place(cursor)))
+        try:
+            return self._connection.read(lambda cursor: look(cursor, self._place(cursor)))
+        except LacksPrivilege as refusal:
+            missing = self.missing_rights()
+            do = f"As a database administrator, run: {'; '.join(missing)}." if missing else refusal.do
+            raise Refusal(refusal.code, refusal.found, do) from None
 
     def identity(self) -> Identity:
         def look(cursor, place: Place) -> Identity:
@@ -131,17 +138,13 @@ class PostgresStore(Store):
         return [] if self._found and not self._found.others else self._connection.read(look)
 
     def missing_rights(self) -> list:
-        def look(cursor, place: Place) -> list:
-            return (
-                postgres_table.missing_rights(cursor, place, self._table)
-                + postgres_record.missing_rights(cursor)
-                + postgres_server.missing_rights(cursor)
-            )
-
-        return self._read_at_place(look)
+        return self._connection.read(
+            lambda cursor: list_missing_rights(cursor, self._place(cursor).schema, self._table, self._login)
+        )
 
     def replication(self) -> list[Finding]:
-        of_standbys, read = self._connection.standbys().check_standbys(), self._connection.read
+        read = self._connection.read
+        of_standbys = self._connection.standbys().check_standbys(self._login)
         return of_standbys + read(self._of_publications) + read(postgres_withheld.list_unavailable_checks)
 
     def _of_publications(self, cursor) -> list[Finding]:
@@ -321,7 +324,12 @@ class PostgresStore(Store):
         return self._connection.read(lambda cursor: postgres_login.state(cursor, login))
 
     def missing_use(self, old: str, looker: str) -> list:
-        return self._read_at_place(lambda cursor, place: postgres_login.missing_use(cursor, place.schema, old, looker))
+        def look(cursor, place: Place) -> list:
+            # A login that may not use the schema does not find the table.
+            schema = place.schema or postgres_table.find(cursor, self._table, old, self._search_path).schema
+            return list_missing_use(cursor, schema, old, looker)
+
+        return self._read_at_place(look)
 
     def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
         before = self.require_login(login).enabled

@@ -279,17 +279,6 @@ def filled_table(cursor, login: str, at_start: str | None) -> str | None:
     return None
 
 
-def missing_rights(cursor, place: Place, name: str) -> list:
-    """The statement that would let the login alter the table; none where it may."""
-    cursor.execute(
-        "SELECT quote_ident(pg_get_userbyid(c.relowner)), quote_ident(current_user), pg_has_role(c.relowner, 'USAGE')"
-        " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = %s AND c.relname = %s",
-        (place.schema, name),
-    )
-    row = cursor.fetchone()
-    return [f"GRANT {row[0]} TO {row[1]}"] if row and not row[2] else []
-
-
 def _identifier(place: Place, name: str):
     return sql.Identifier(place.schema, name)
 

@@ -317,7 +317,7 @@ class Mistakes:
         self._run(
             service, "ALTER TABLE _timestamp OWNER TO postgres", f"GRANT SELECT, UPDATE ON _timestamp TO {service.name}"
         )
-        return f"GRANT postgres TO {service.name}"
+        return f"ALTER TABLE public._timestamp OWNER TO {service.name}"
 
     @_mistake("probe-blind")
     def a_copy_of_the_database(self, service: Service) -> str:
