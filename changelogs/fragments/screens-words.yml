@@ -7,3 +7,11 @@ minor_changes:
   - >-
     Before the outage, the plan lists what it could not check and what would settle it, once for the whole fleet. The
     JSON has that list in the new key ``unchecked``, and the report's sentences say what would settle each.
+bugfixes:
+  - >-
+    The report shows the notes that hold at the end of the run (the new key ``notes`` of ``end``), and not those of the
+    plan. Its heading no longer counts a service that has failed as migrated or rolled back, and names an interrupted
+    run as such.
+  - >-
+    A failure names its step by the title that the run has shown, and says which nodes do not serve, where it called
+    them missing.

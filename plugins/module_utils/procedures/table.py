@@ -18,6 +18,7 @@ from ansible.module_utils.common.yaml import yaml_load
 
 from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, REHEARSE, ROLLING, RUN_ACTIONS, START
 from ..planning.checks.client_migration import AUTOMATED
+from ..planning.outputs.verdict import FINAL_CHECK
 from ..planning.procedure import NO_PROCEDURE, get_procedure, select_procedure
 from ..planning.service_plan import PlanResult, ServicePlan, parse_service_plans
 from ..run.operation import Result
@@ -153,7 +154,7 @@ STEPS = {
 
 TASKS = {task.function.__name__: task for step in STEPS.values() for task in step.tasks}
 
-SHORT_TITLES = {name: step.short_title for name, step in STEPS.items()}
+SHORT_TITLES = {**{name: step.short_title for name, step in STEPS.items()}, FINAL_CHECK: "Final check"}
 
 STOP_STEPS = ("stop", "quiet_stop")
 
@@ -232,6 +233,11 @@ def get_step_title(step: str, procedure: str = MIGRATE) -> str:
     """Return the title of ``step``, with its number in ``procedure`` if that has the step."""
     include = _load_step_includes(procedure).get(step)
     return include["name"][1:].replace(")", "", 1) if include else SHORT_TITLES.get(step, step)
+
+
+def get_planned_step_title(plan: ServicePlan, step: str) -> str:
+    """Return the title of ``step`` in the procedure that carries out a service's ``plan``."""
+    return get_step_title(step, _choose_procedure(plan, repair=False))
 
 
 def get_task_file_and_step_titles(procedure: str) -> Result:

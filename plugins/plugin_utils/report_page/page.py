@@ -19,7 +19,15 @@ from ...module_utils.planning.outputs.downtime import format_duration
 from ...module_utils.planning.outputs.status import describe_unverified
 from ...module_utils.planning.outputs.table import group_nodes_by_diff
 from ...module_utils.planning.outputs.time_estimates import get_elapsed_seconds
-from ...module_utils.planning.procedure import MIGRATION, ONLINE_REPAIR, OUTCOMES, PROCEDURES, REPAIR, ROLLBACK
+from ...module_utils.planning.procedure import (
+    MIGRATION,
+    ONLINE_REPAIR,
+    OUTCOMES,
+    PROCEDURES,
+    REHEARSAL,
+    REPAIR,
+    ROLLBACK,
+)
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import JournaledServiceRun
@@ -44,7 +52,6 @@ def page(report: dict) -> str:
         finalize=_add_paths_to_text,
     )
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
-    environment.filters["outcome"] = describe_outcome
     way_back = report["playbook"] == ROLLBACK.playbook
     told = {
         name: Reported(ServicePlan.from_result(one), one["status"], one["end"])
@@ -85,14 +92,19 @@ def _took(taken: list, ended: str, expected: dict | None) -> str | None:
 
 
 def _headline(ends: list, playbook: str) -> str:
-    counts = Counter("done in part" if end.get("in_part") else describe_outcome(end["outcome"]) for end in ends)
+    """Count as done only the services that have ended well, and name how the others have ended."""
+    counts = Counter(map(_name_outcome, ends))
     if playbook in _WAYS_OUT or ONLINE_REPAIR.outcome in counts:
         return ", ".join(f"{count} {what}" for what, count in counts.items())
-    what = describe_outcome(_OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome))
-    in_part, noun = counts["done in part"], "service" if len(ends) == 1 else "services"
-    count = counts[what] + in_part
-    share = f"{count} {noun}" if count == len(ends) else f"{count} of {len(ends)} {noun}"
-    return f"{share} {what}" + (f", {in_part} with nodes missing" if in_part else "")
+    goal = describe_outcome(_OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome))
+    done = counts.pop(goal, 0)
+    noun = "service" if len(ends) == 1 else "services"
+    share = f"{done} of {len(ends)}" if counts else str(done)
+    return ", ".join([f"{share} {noun} {goal}", *(f"{count} {what}" for what, count in counts.items())])
+
+
+def _name_outcome(end: dict) -> str:
+    return "interrupted" if end.get("interrupted") else describe_outcome(end["outcome"])
 
 
 def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
@@ -103,6 +115,7 @@ def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
         "titles": {step: steps.get_step_title(step, way) for step in steps.SHORT_TITLES},
         "anchor": anchor,
         "end": end,
+        "outcome": _name_outcome(end),
         "tone": _TONES.get(end["outcome"], "still"),
         "words": words.in_short(service),
         "unverified": words.list_unverified(end),
@@ -123,6 +136,7 @@ def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
             {key: Markup(value) if key != "width" and value else value for key, value in chart.items()}
             for chart in charts(end, steps.SHORT_TITLES)
         ],
+        "has_new_files": end["outcome"] == service.plan.procedure.outcome and service.plan.procedure is not REHEARSAL,
         "diffs": [
             (nodes, [_line(line) for line in text.splitlines()])
             for nodes, text in group_nodes_by_diff(service.plan.diffs)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ...module_utils.findings import ACCEPTED
+from ...module_utils.findings import ACCEPTED, NODE_REACH, NOTE
 from ...module_utils.identity import Identity
 from ...module_utils.planning.action_plan import RENAME, REPAIRS, ROLL_BACK, RUN_ACTIONS
 from ...module_utils.planning.nodes import HELD
@@ -172,6 +172,8 @@ def _of_the_end(service: Reported) -> list:
         return [f"{end['in_part']}."]
     if (end["failure"] or {}).get("step") in verdict.AFTER_THE_STEPS:
         return ["All its steps were done, but the service then failed the check at the end of the run."]
+    if end.get("interrupted"):
+        return ["The run ended before it had finished with the service."]
     if end["outcome"] not in where:
         return [f"The service is not {service.plan.procedure.participle}."]
     started = sorted(_proved(end, "serving") - _found_serving(end))
@@ -203,6 +205,9 @@ def caption(service: Reported) -> str:
         return above if end["restored_to"] else ""
     if not end["ts"] or (service.plan.todo in RUN_ACTIONS and not service.plan.procedure.changes_timestamp_source):
         return ""
+    if end["outcome"] == verdict.FAILED and not end.get("in_part"):
+        # The old source may be in use again, and has then gone past the final bound.
+        return ""
     is_rename = service.plan.procedure.enters_new_namespace
     old, new = ("old namespace", "the new one") if is_rename else ("embedded service", "TimeLock")
     return f"No timestamp from the {old} exceeds the final bound, and every one from {new} does."
@@ -220,8 +225,14 @@ _ACCEPTED_AT = {ROLL_BACK: "reactivation of the bound", RENAME: "start on the ne
 
 
 def noted(service: Reported) -> list:
-    """The plan's other notes on the service."""
-    return [note.found for note in service.plan.notes_as_findings if note.kind is not ACCEPTED]
+    """The notes that hold at the end of the run. The plan's own are in the JSON."""
+    notes = list(service.end.get("notes", ()))
+    if service.end["outcome"] == verdict.FAILED:
+        # Only a plan tries the way from the nodes to TimeLock, and its doubts may explain the failure.
+        notes += [
+            one.found for one in service.plan.notes_as_findings if one.kind is NOTE and one.concerns == NODE_REACH
+        ]
+    return list(dict.fromkeys(notes))
 
 
 def facts(service: Reported, way_back: bool) -> list:

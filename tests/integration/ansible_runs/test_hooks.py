@@ -169,7 +169,8 @@ def test_a_first_node_that_does_not_join_its_load_balancer_keeps_no_other_down_a
 
 
 def test_what_a_task_hides_that_fails_before_the_stop_stands_nowhere(story):
-    said = f"{story.lost.name}: in step 'stop': hook-failed: {story.lost.nodes[0].name}: atlasdb_before_stop_tasks"
+    said = f"{story.lost.name}: in step '2/9 Hold and stop the nodes': hook-failed: {story.lost.nodes[0].name}: "
+    said += "atlasdb_before_stop_tasks"
     said += " failed: what it says is hidden (no_log)."
     assert any(line.startswith(said) for line in story.second.verdict), story.second.verdict
     # Ansible's own words of a task that fails are not ours to hide.
@@ -179,7 +180,8 @@ def test_what_a_task_hides_that_fails_before_the_stop_stands_nowhere(story):
 
 def test_no_node_is_held_once_the_first_would_end_its_play_on_the_way_out_of_its_load_balancer(story):
     """Ansible would drop the node, and with it who puts the others back."""
-    said = f"{story.lost.name}: in step 'stop': hook-failed: {story.lost.nodes[0].name}: atlasdb_before_stop_tasks"
+    said = f"{story.lost.name}: in step '2/9 Hold and stop the nodes': hook-failed: {story.lost.nodes[0].name}: "
+    said += "atlasdb_before_stop_tasks"
     assert any(line.startswith(f"{said} failed: {NOT_ALLOWED}") for line in story.first.verdict), story.first.verdict
     assert f"{story.lost.name}: restored: the service runs as before." in story.first.verdict
     assert _modes(story.lost, "leader").items() <= story.modes.items() and story.lost_ran_on

@@ -22,7 +22,7 @@ def test_a_file_that_changed_since_it_was_staged_is_refused_and_the_service_put_
         with services.paused("begin-stop") as run:
             edited.runtime_path.write_text(f"{edited.runtime_path.read_text()}\n# edited by somebody\n")
             before, processes = services.look_at(service), {node: node.process() for node in service.nodes}
-        said = f"{service.name}: in step 'stop': config-changed: {edited.name}: "
+        said = f"{service.name}: in step '2/9 Hold and stop the nodes': config-changed: {edited.name}: "
         assert any(line.startswith(said) and str(edited.runtime_path) in line for line in run.verdict), run.tail
         assert any(line.startswith(f"{service.name}: restored: ") for line in run.verdict), run.tail
         assert other.process() != processes[other], "the node whose file nobody edited was stopped, and started again"

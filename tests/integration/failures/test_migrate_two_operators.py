@@ -50,7 +50,7 @@ def test_what_has_come_up_since_the_plan_is_refused_in_one_sentence_by_a_service
             second.kill()
         assert set(refused.codes) == {"node-unhealthy-before"}
         (told,) = [line for line in refused.verdict if line.startswith(f"{first.service.name}: in step ")]
-        assert "in step 'prepare': node-unhealthy-before: " in told and second.name in told
+        assert "in step '1/9 Prepare': node-unhealthy-before: " in told and second.name in told
         failed = [(event["host"], event["task"]) for event in refused.events if event.get("outcome") == "failed"]
         assert len([task for _host, task in failed if not task.startswith("Mark ")]) == 1, failed
         second.start()

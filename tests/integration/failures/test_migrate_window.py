@@ -12,6 +12,7 @@ from types import SimpleNamespace
 from unittest.mock import ANY
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 
 from lab.layout import POSTGRES
 from support.faults.window_faults import IN_CASSANDRA, LEFT_HELD, NODES, PUT_BACK, WITH_A_QUORUM, Faults, behind_ssh
@@ -131,7 +132,7 @@ def test_a_node_that_does_not_stop_is_held_and_nothing_changes_but_the_file_that
     name = "deaf_to_its_stop"
     service = story.faults.service(name)
     (node,) = service.nodes
-    said = f"{service.name}: in step 'stop': node-still-running: {node.name}: "
+    said = f"{service.name}: in step '2/9 Hold and stop the nodes': node-still-running: {node.name}: "
     assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
     assert any(f"{service.name}: restored, except {node.name}" in line for line in story.first.verdict)
     assert story.stores[name] == ACTIVE
@@ -150,9 +151,10 @@ def test_a_node_that_does_not_stop_is_held_and_nothing_changes_but_the_file_that
 def test_a_service_that_fails_after_the_invalidation_is_held_and_nothing_more_is_written(story, name):
     """Where a node was to start, what was staged for it lies in the place of its hold; nothing else has changed."""
     service = story.faults.service(name)
-    said = "{}: in step '{}': {}: ".format(service.name, *LEFT_HELD[name])
+    step, code = LEFT_HELD[name]
+    said = f"{service.name}: in step '{get_step_title(step)}': {code}: "
     assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert f"{service.name}: no node was restored, since the store is invalidated." in story.first.verdict
+    assert f"{service.name}: the run was not undone, since the store is invalidated." in story.first.verdict
     assert story.stores[name] == INVALIDATED
     assert story.modes[service.nodes[1].name] is None, "a node was started after the first one had failed"
     assert any(line.startswith(f"{service.name} ") and "unfinished" in line for line in story.status.said())
@@ -189,7 +191,7 @@ def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_
     failed = {name: end for name, end in ends.items() if end["outcome"] == "failed"}
     assert 0 < len(failed) < len(ends)
     for end in failed.values():
-        assert end["failure"]["msg"] in page and f"What the run did then: {end['left']}." in page
+        assert end["failure"]["msg"] in page and f"After the failure: {end['left']}." in page
     down = {name for name, end in ends.items() if end["down_since"]}
     served = {name for name, end in ends.items() if end["outage_seconds"]}
     assert not down & served

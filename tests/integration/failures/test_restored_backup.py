@@ -154,8 +154,8 @@ def test_a_store_at_an_earlier_position_is_refused_and_no_node_comes_up_until_th
             held, (_active, ts) = services.look_at(service), services.store(service)
             original = _replace(lab.postgres, copy)
         said = run.verdict
-        assert any("in step 'invalidate': kvs-identity: " in line and "log position" in line for line in said), said
-        assert any("no node was restored, since the handover record" in line for line in said), said
+        assert any("no return': kvs-identity: " in line and "log position" in line for line in said), said
+        assert any("the run was not undone, since the handover record" in line for line in said), said
         assert (node.mode(), services.store(service)) == (None, (ACTIVE, ts))
         assert services.look_at(service) == held | {"holders": []}, "the copy knows of no lock"
 

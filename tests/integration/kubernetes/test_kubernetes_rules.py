@@ -63,7 +63,7 @@ def test_a_first_pod_that_cannot_start_costs_that_pod_and_resume_restarts_no_oth
 
         run = services.play("migrate.yml")
 
-        assert not run.ok and "Its store is migrated, and one pod is missing. Outage" in run.output, run.tail
+        assert not run.ok and "Its store is migrated, but one pod does not serve. Outage" in run.output, run.tail
         for workload in services.workloads:
             assert await_timestamps(workload, [f"{workload.name}-1", f"{workload.name}-2"]) == {"timelock"}
         serving = resumed.processes()

@@ -167,7 +167,7 @@ def test_a_new_login_that_the_pooler_does_not_know_is_refused_by_the_plan(story)
 @pytest.mark.parametrize("name", FORGOTTEN, ids=FORGOTTEN.values())
 def test_a_forgotten_node_refuses_the_run_before_any_node_stops(story, name):
     said = story.world.said(story.known_before.verdict, name)
-    assert "in step 'prepare': kvs-session-open: " in said, story.known_before.tail
+    assert "in step '1/9 Prepare': kvs-session-open: " in said, story.known_before.tail
     assert "timelock_ignore_sessions" not in said
     assert story.pids_then == story.pids
 

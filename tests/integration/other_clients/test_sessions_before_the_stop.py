@@ -76,7 +76,7 @@ def test_a_session_that_stays_refuses_the_run_before_the_stop_with_the_line_to_p
     before = node.process(), watched.look_at(service)
     run = watched.play("migrate.yml", "-e", "timelock_session_wait=1")
     said = " ".join(run.verdict)
-    assert "in step 'prepare': kvs-session-open: " in said, run.tail
+    assert "in step '1/9 Prepare': kvs-session-open: " in said, run.tail
     assert (node.process(), watched.look_at(service)) == before
     line = re.search(r"timelock_ignore_sessions: \[.*?\]", said)
     assert line and yaml.safe_load(line[0]) == {"timelock_ignore_sessions": [MONITOR]}, said
@@ -89,7 +89,7 @@ def test_the_lock_of_a_dump_refuses_the_run_before_the_stop_even_if_its_session_
     with dump(lab.postgres, watched.services[0].name):
         run = watched.play("migrate.yml", "-e", "timelock_session_wait=1")
     said = " ".join(run.verdict)
-    assert "in step 'prepare': kvs-lock-held: " in said and " of backup (pg_dump) " in said, run.tail
+    assert "in step '1/9 Prepare': kvs-lock-held: " in said and " of backup (pg_dump) " in said, run.tail
     assert any("a lock on the timestamp table must be gone" in line for line in run.said())
     assert watched.nodes[0].process() == process
 

@@ -171,7 +171,7 @@ def test_what_a_run_finds_out_is_not_to_be_set(story):
 
 @pytest.mark.refuses("plan-stale")
 def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story):
-    said = f"{story.late.name}: in step 'prepare': plan-stale: "
+    said = f"{story.late.name}: in step '1/9 Prepare': plan-stale: "
     assert any(line.startswith(said) for line in story.applied.verdict), story.applied.tail
     assert (story.process_after, story.after[story.late]) == (story.process, story.before[story.late])
 
@@ -179,7 +179,8 @@ def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story
 @pytest.mark.refuses("window-too-long")
 def test_a_service_is_put_back_when_its_time_is_used_up(story):
     verdict, name = story.applied.verdict, story.plain.name
-    assert any(line.startswith(f"{name}: in step 'read': window-too-long: ") for line in verdict), story.applied.tail
+    said = f"{name}: in step '3/9 Read the final bound': window-too-long: "
+    assert any(line.startswith(said) for line in verdict), story.applied.tail
     assert f"{name}: restored: the service runs as before." in verdict
     assert story.after[story.plain] == story.before[story.plain]
 

@@ -324,7 +324,7 @@ def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story):
         assert f"certificates are not verified of {', '.join(['TimeLock', *named])} (" in warned, name
     for service in story.fleet.services:
         (path,) = [path for path in story.reports.glob("*.json") if _effects(path, service.name)]
-        sentence = "The store's identity: validate_certs of its connection is off."
+        sentence = "The store's identity: validate_certs of its connection is off. Turn it on."
         told = json.loads(path.read_text())["services"][service.name]
         assert told["trust"] == "off" and sentence in told["end"]["unchecked"]
         assert sentence in html.unescape(path.with_suffix(".html").read_text())

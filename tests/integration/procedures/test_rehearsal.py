@@ -63,5 +63,6 @@ def test_a_rehearsal_shows_a_start_that_writes_over_the_hold_and_one_that_reads_
         assert not run.ok
         for service, code in zip(services.services, ("config-rewritten", "hold-impossible"), strict=True):
             assert any(line.startswith(f"{service.name}: failed, and is up") for line in run.verdict), run.tail
-            assert any(line.startswith(f"{service.name}: in step 'try_hold': {code}") for line in run.verdict), run.tail
+            said = f"{service.name}: in step '4/6 Try to start the held nodes': {code}"
+            assert any(line.startswith(said) for line in run.verdict), run.tail
         services.assert_as_before()

@@ -335,7 +335,7 @@ def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list
         Refusal(
             "config-drifted",
             f"{node.name} was switched to TimeLock by run {node.switched['run_id']}, but has an embedded configuration "
-            f"({node.mode}) again.",
+            "again.",
             do or _REVERTED_ADVICE,
         )
         for node in nodes
@@ -366,15 +366,15 @@ def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool)
     Such a node issues what is left of its block from memory, below what TimeLock issues. A handover stops it.
     A held node is judged by its saved original configuration.
     """
-    old = {node.name: node.mode for node in service.nodes if node.runs_old}
+    old = [node.name for node in service.nodes if node.runs_old]
     new = {node.name: node.namespace for node in service.nodes if node.timelock_use.is_possible}
     if not has_left_store:
         found = f"{', '.join(old)} runs with its old configuration, and {', '.join(new)} with one for TimeLock."
         return [Refusal("config-mixed-active", found)] if old and new else []
-    found = "{} runs with its old configuration ({}), but the store is invalidated."
+    found = "{} runs with its old configuration, but the store is invalidated."
     refusals = [
-        Refusal("node-on-old-service", found.format(name, mode))
-        for name, mode in old.items()
+        Refusal("node-on-old-service", found.format(name))
+        for name in old
         if name not in service.workloads_with_reverted_config
     ]
     if len(set(new.values())) > 1:

@@ -190,17 +190,21 @@ def _explain_nodes_not_serving(
     # The run's own reason for a node says more than its log. One that repeats the node's state is none.
     reasons = {node: why for node, why in missing.items() if why not in (states[node].cause, states[node].description)}
     by_run = [
-        DetailLine.from_text("Not serving", f"{nodes}: {shorten_message(reason)}")
+        DetailLine.from_text("Not serving", _name_nodes(nodes, shorten_message(reason)))
         for reason, nodes in group_by_text(reasons)
         if reason not in said
     ]
     unexplained = {node: one for node, one in states.items() if node not in reasons and (one.cause or "") not in said}
     by_log = [
-        DetailLine(f"Log of {nodes}", f"Log of {line}")
+        DetailLine(f"Not serving: {nodes}", f"Not serving: {line}")
         for nodes, line in format_log_causes(unexplained).items()
         if nodes not in said
     ]
     return [*by_run[:_MAX_REASONS], *by_log[:1]]
+
+
+def _name_nodes(nodes: str, reason: str) -> str:
+    return reason if reason.startswith(f"{nodes} ") else f"{nodes}: {reason}"
 
 
 def _join_findings(failures: Sequence[Mapping[str, str]]) -> str:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Describes a service of which only some nodes serve: how far it has come, which nodes are missing, and why."""
+"""Describes a service of which only some nodes serve: how far it has come, which nodes do not, and why."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from ...bound import INVALIDATED
 from ..grouping import abbreviate_names
-from ..node_state import SERVING, get_node_states
+from ..node_state import SERVING, UNKNOWN, NodeState, get_node_states
 from ..service_plan import ServicePlan
 
 
@@ -35,10 +35,23 @@ def describe_partial_success(planned: ServicePlan, now: ServicePlan) -> str | No
         _uses_target_timestamp_source(planned, now, node) for node in serving
     ):
         return None
-    count = sum(state.pods[1] - state.pods[0] if state.pods else 1 for state in missing.values())
-    noun = "pod" if all(state.pods for state in missing.values()) else "node"
-    names = f": {abbreviate_names(list(missing))}" if noun == "node" else ""
-    return f"{achieved}, and {f'one {noun} is' if count == 1 else f'{count} {noun}s are'} missing{names}"
+    return f"{achieved}, but {_describe_not_serving(missing)}"
+
+
+def _describe_not_serving(states: Mapping[str, NodeState]) -> str:
+    """Return a clause on nodes that do not serve. Of one that could not be read, that is not known."""
+    if all(state.pods for state in states.values()):
+        count = sum(state.pods[1] - state.pods[0] for state in states.values() if state.pods)
+        return "one pod does not serve" if count == 1 else f"{count} pods do not serve"
+
+    unread = [node for node, state in states.items() if state.state == UNKNOWN]
+    down = [node for node in states if node not in unread]
+    clauses = []
+    if down:
+        clauses.append(f"{abbreviate_names(down)} {'does' if len(down) == 1 else 'do'} not serve")
+    if unread:
+        clauses.append(f"{abbreviate_names(unread)} could not be read")
+    return ", and ".join(clauses)
 
 
 def _uses_target_timestamp_source(planned: ServicePlan, now: ServicePlan, node: str) -> bool:

@@ -15,7 +15,7 @@ from ...playbook_command import PlaybookCommand, format_command
 from ...printable import printable
 from ...sources import EMBEDDED
 from ...stores.record import FlatHandoverRecord
-from ..action_plan import NEW, describe_outcome
+from ..action_plan import NEW, WAS_RESTORED, describe_outcome
 from ..checks.node_checks import UNHEALTHY_CODE
 from ..grouping import abbreviate_names, group_by_key
 from ..internal_errors import INTERNAL_ERROR
@@ -152,8 +152,9 @@ def describe_state(status: Mapping[str, Any]) -> str:
 def _describe_service(service: ServicePlan, now: dict, troubles: Trouble) -> list[str]:
     """Return the sentences on a service that stand below the table."""
     findings = [refusal["msg"] for refusal in _findings(service, now["do"] == WAIT)]
-    is_locked = (service.record or {}).get("holder")
-    return [*findings, *troubles.lines, *([f"locked by {now['lock']}."] if is_locked else [])]
+    holder = (service.record or {}).get("holder")
+    lock = ["locked by run {run_id} of {user} on {host} since {since}.".format(**holder)] if holder else []
+    return [*findings, *troubles.lines, *lock]
 
 
 def _format_command(purpose: str, command: str) -> list[str]:
@@ -205,6 +206,8 @@ def _describe_last_run(service: ServicePlan, now: dict) -> str:
         return "none"
     if record.get("freed") == record["released"]:
         return "died, lock released"
+    if record.get("outcome") and record.get("outcome_kind_of") == record["outcome"]:
+        return "failed, restored" if record.get("outcome_kind") == WAS_RESTORED else "failed"
     return re.split("[,:;]", describe_outcome(StoredRunHistory(record).words_of_last_run or UNKNOWN))[0]
 
 

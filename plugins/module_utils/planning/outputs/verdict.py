@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Callable, Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE
-from ...findings import CLOSED_STORE
+from ...findings import CLOSED_STORE, NOTE
 from ...playbook_command import Limit, PlaybookCommand, Variable
 from ...printable import printable
 from ...refusal import Refusal
@@ -59,7 +59,10 @@ NOT_BEGUN = "not begun"
 FAILED = "failed"
 LEFT_OUT = "left out"
 
-AFTER_THE_STEPS = ("steady", "verdict")
+FINAL_CHECK = "verdict"
+"""The name of the last reading, where a failure needs that of a step."""
+
+AFTER_THE_STEPS = ("steady", FINAL_CHECK)
 """Where a service can fail although all steps of its procedure were done."""
 
 _GOOD = (*OUTCOMES, *CHECK_MODE_OUTCOMES, LEFT_OUT, LEFT_ALONE, NEW)
@@ -99,6 +102,10 @@ Reading = Mapping[str, Optional[PlanResult]]
 """The services at the end of a run: plans by name as status.yml makes them, or None where that has failed."""
 
 
+StepTitles = Callable[[ServicePlan, str], str]
+"""Gives the title under which the run has shown a step of a service. Only the procedures know it."""
+
+
 class Terminal(NamedTuple):
     """How the run was called: its ``own_command``, and the commands that go with that call."""
 
@@ -107,6 +114,7 @@ class Terminal(NamedTuple):
     to_type: CommandHintFormatter = format_plain_command_hint
     lacking_options: str = ""
     get_rename_target: Callable[[ServicePlan], str] = lambda _service: ""
+    get_step_title: StepTitles = lambda _service, step: step
 
 
 def to_read_again(plan: RunPlan) -> list[str]:
@@ -131,7 +139,7 @@ def verdict(
     terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
     commands = ShownCommands(terminal.command_for, terminal.lacking_options)
     for name, service in parse_service_plans(plan["services"]).items():
-        end = _end(service, voices[name], times.get(name, {}))
+        end = _end(service, voices[name], times.get(name, {}), terminal.get_step_title)
         end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
         if check_mode and end["outcome"] == NOT_BEGUN:
             end["outcome"] = service.procedure.check_mode_outcome
@@ -144,7 +152,7 @@ def verdict(
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
         ends[name] = {**end, **_as_read(now), **_in_part(service, voices[name], end, now)}
         now = now and _without_unasked_migration(service, now, terminal.own_command)
-        lines += _lines(service, ends[name], now, commands.command_for)
+        lines += _lines(service, ends[name], now, commands.command_for, terminal.get_step_title)
         if end["outcome"] not in _GOOD:
             summary = _failed(plan, service, ends[name], voices[name], now, terminal.own_command)
             failed.append(_correct_selection(summary, plan, service, terminal))
@@ -208,7 +216,7 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
         is_to_serve = not service.repair_action or (service.nodes_to_stop and all(service.up.values()))
         wrong = _elsewhere(service, now, was_moved) or (check_stayed_up(now, voice) if is_to_serve else None)
     if was_moved and wrong:
-        return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
+        return {"outcome": FAILED, "failure": {"step": FINAL_CHECK, **_told(wrong.result())}}
     if was_moved and now:
         return {"watched_seconds": get_uptime_if_too_short(now, voice)}
     if not wrong and end["turned_back"]:
@@ -242,7 +250,7 @@ def _namespace(service: ServicePlan) -> str | None:
 
 
 def _as_read(now: ServicePlan | None) -> dict:
-    """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
+    """The nodes that serve, the status, and the notes that still hold. Without a last reading none is known."""
     states = get_node_states(now) if now else {}
     serving = [node for node, one in states.items() if one.is_available]
     is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
@@ -250,6 +258,7 @@ def _as_read(now: ServicePlan | None) -> dict:
         "serving": serving if is_known else None,
         "now": status_of(now) if now else None,
         "nodes": describe_service_nodes(now) if now else None,
+        "notes": [note.found for note in now.notes_as_findings if note.kind is NOTE] if now else [],
         "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
     }
 
@@ -375,7 +384,7 @@ _LOST = (
 )
 
 
-def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
+def _end(service: ServicePlan, voice: dict, times: dict, get_step_title: StepTitles) -> dict:
     failure, came = voice.get("timelock_failure"), outcome(service, voice)
     # A coordinator is silent only if Ansible has dropped it, which happens only in the hooks that _LOST names.
     silent = came == FAILED and (not failure or voice.get("timelock_told_by_another"))
@@ -405,18 +414,24 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "turned_back": False,
         "accepted_unproven": _accepted(service, voice),
     }
-    return {**end, **_given_up(voice, end)} if "timelock_first_attempt" in voice else end
+    if "timelock_first_attempt" not in voice:
+        return end
+    return {**end, **_given_up(service, voice, end, get_step_title)}
 
 
-def _given_up(voice: dict, end: dict) -> dict:
+def _given_up(service: ServicePlan, voice: dict, end: dict, get_step_title: StepTitles) -> dict:
     """The end of a run that gave up its first start. ``end`` tells of the rollback that it then took."""
     first = voice["timelock_first_attempt"]
     failure = first["timelock_failure"]
     told = {"failure": {"step": failure["step"], **_told(failure)}, "ts": first["timelock_bound"]["ts"]}
     if _has_ended_well(voice):
         return {**told, "left": "the run has rolled back", "turned_back": True}
-    why = f"in step '{end['failure']['step']}': {end['failure']['msg']}" if end["failure"] else "unfinished"
+    why = _describe_failure(service, end["failure"], get_step_title) if end["failure"] else "unfinished"
     return {**told, "left": f"the rollback has failed too, {why.rstrip('.')}"}
+
+
+def _describe_failure(service: ServicePlan, failure: Mapping[str, str], get_step_title: StepTitles) -> str:
+    return f"in step '{get_step_title(service, failure['step'])}': {failure['msg']}"
 
 
 _MAY_ACCEPT = (
@@ -462,13 +477,15 @@ def _describe_closed(end: dict, now: ServicePlan | None) -> list[str]:
 _NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A closed store' in the manual."
 
 
-def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
+def _lines(
+    service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor, get_step_title: StepTitles
+) -> list:
     """Return the verdict's lines on one service. Each begins with its name."""
     state = describe_availability(get_node_states(now)) if now and service.todo != NEW else None
     broken = service.broken_nodes if end["outcome"] in _done(service) else []
     lines = [", ".join([_describe_outcome_and_state(service, end, state, broken), *_list_figures(service, end, now)])]
     if end["failure"]:
-        lines.append(f"in step '{end['failure']['step']}': {end['failure']['msg']}")
+        lines.append(_describe_failure(service, end["failure"], get_step_title))
     if end["left"]:
         lines.append(f"{end['left']}.")
     lines += _describe_closed(end, now)
@@ -507,7 +524,7 @@ def _list_figures(service: ServicePlan, end: dict, now: ServicePlan | None) -> l
         words.append("nothing to migrate")
     if end["already"]:
         words.append("before this run")
-    if end["renamed_from"]:
+    if end["renamed_from"] and end["outcome"] in (service.procedure.outcome, service.procedure.check_mode_outcome):
         words.append(f"{end['renamed_from']} -> {end['namespace']}")
     if end["ts"]:
         words.append(f"final bound {end['ts']}")

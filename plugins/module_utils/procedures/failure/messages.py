@@ -27,7 +27,7 @@ _WHY_HELD = {
     decision.HALF_ROLLED_BACK: "the rollback has begun",
     decision.HALF_RENAMED: "nodes may have the new namespace",
     decision.NODE_MAY_USE_OTHER_SOURCE: "a node may still run, and take timestamps from another source",
-    decision.RECORD_NOT_WRITTEN: "the handover record, which lists them as held, could not be updated",
+    decision.RECORD_NOT_WRITTEN: "the handover record, which lists the nodes as held, could not be updated",
     decision.HAS_SECOND_SERVICE: "another timestamp service may use the store, and the two would corrupt its data",
     decision.UNKNOWN: "the state of the store is unknown",
 }
@@ -43,7 +43,7 @@ def describe_left(
     if state == decision.UNTOUCHED:
         return RecoveryOutcome(way=state, as_it_was=True, words="nothing was touched")
     if state != decision.RESTORE:
-        return RecoveryOutcome(way=state, words=f"no node was restored, since {_WHY_HELD[state]}")
+        return RecoveryOutcome(way=state, words=f"the run was not undone, since {_WHY_HELD[state]}")
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(describe_failed_start_hook, nodes, (result or _LOST for result in results)) if one]

@@ -39,7 +39,7 @@ def end(**more) -> dict:
         "outcome": "migrated", "already": False, "refused_for": [], "namespace": "orders", "renamed_from": None,
         "ts": str(TS), "restored_to": None, "fresh_before_start": str(TS + 3), "outage_seconds": 10.5,
         "window_seconds": 15.25, "expected_seconds": None, "down_since": None, "node_times": {},
-        "failure": None, "left": None, "interrupted": False,
+        "failure": None, "left": None, "interrupted": False, "notes": [],
         "serving": None, "now": None, "nodes": None, "evidence": {}, "command": None, "watched_seconds": None,
         "other_command": None, "missing": {}, "in_part": None, "turned_back": False, "accepted_unproven": None, **more,
     }  # fmt: skip

@@ -9,6 +9,7 @@ import re
 from html.parser import HTMLParser
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.manual import PAGES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of
@@ -192,7 +193,7 @@ UNTIMED = {"outage_seconds": None, "window_seconds": None}
 @pytest.mark.parametrize(
     ("lines", "end", "said", "unsaid"),
     [
-        (None, {"outcome": "failed", "in_part": "One node is missing"}, "1 with nodes missing", []),
+        (None, {"outcome": "failed", "in_part": "One node does not serve"}, "0 of 1 service migrated, 1 failed", []),
         (UNTIL_INVALIDATE, {"outcome": "failed", **UNTIMED}, "down since 18:05:05", []),
         (runs.found_stopped(), UNTIMED, "began before this run", []),
         (runs.lines()[:-6], {"outcome": "failed", "failure": RESTS}, "Proofs", ["Its counter rises"]),
@@ -209,6 +210,37 @@ def test_a_page_says_only_what_the_journal_shows(tmp_path, lines, end, said, uns
     assert said in text and lacking(text, *unsaid) == unsaid
 
 
+def test_a_page_has_the_notes_that_hold_at_the_end_and_not_those_of_the_plan(tmp_path):
+    plan = _plan_of("migrate", notes=["Until you migrate, keep the nodes' embedded files"])
+    text = text_of(tmp_path, None, runs.end(notes=["1 of 3 servers does not answer"]), plan)
+    assert "1 of 3 servers does not answer" in text and "Until you migrate" not in text
+
+
+def test_a_rollback_that_has_failed_is_not_headed_as_done(tmp_path):
+    end = runs.end(outcome="failed", in_part="Its store is rolled back, but orders-2 does not serve")
+    assert "0 of 1 service rolled back, 1 failed" in text_of(tmp_path, [], end, _plan_of("reverse"), "reverse.yml")
+
+
+def test_the_page_of_a_restored_service_does_not_promise_that_timelock_is_above_it(tmp_path):
+    promise = "No timestamp from the embedded service exceeds"
+    failure = {"step": "invalidate", "code": "kvs-session-open", "msg": "A client is left."}
+    assert promise in text_of(tmp_path)
+    assert promise not in text_of(tmp_path, UNTIL_INVALIDATE, runs.end(outcome="failed", failure=failure))
+
+
+def test_the_page_of_an_interrupted_run_says_so_and_not_that_the_service_is_not_migrated(tmp_path):
+    end = runs.end(outcome="failed", failure=RESTS, interrupted=True)
+    text = text_of(tmp_path, UNTIL_INVALIDATE, end)
+    assert "1 interrupted" in text and "is not migrated" not in text
+
+
+def test_a_page_gives_the_path_of_the_manuals_page_and_the_json_does_not(tmp_path):
+    failure = {**RESTS, "msg": "See 'Nodes stay held' in the manual."}
+    end = runs.end(outcome="failed", failure=failure)
+    assert f"/docs/{PAGES['Nodes stay held']}." in text_of(tmp_path, None, end)
+    assert "/docs/" not in str(report(tmp_path, None, end))
+
+
 def test_a_page_follows_the_plan_and_the_playbook(tmp_path):
     refused = runs.end(outcome="refused", ts=None)
     assert "0 of 1 service rolled back" in text_of(tmp_path, [], refused, _plan_of("refused"), "reverse.yml")
@@ -217,10 +249,9 @@ def test_a_page_follows_the_plan_and_the_playbook(tmp_path):
 
 @pytest.mark.parametrize("todo", ["migrate", "reverse", "rename"])
 def test_what_was_accepted_without_a_proof_stands_apart_from_the_other_notes(tmp_path, todo):
-    plan = _plan_of(todo, notes=["it is new", "accepted unproven (looked): no session"])
-    notes, _heading, accepted = text_of(tmp_path, None, runs.end(accepted_unproven="ticket 7"), plan).partition(
-        "Accepted"
-    )
+    plan = _plan_of(todo, notes=["accepted unproven (looked): no session"])
+    end = runs.end(accepted_unproven="ticket 7", notes=["it is new"])
+    notes, _heading, accepted = text_of(tmp_path, None, end, plan).partition("Accepted")
     assert "it is new" in notes and not lacking(accepted, "ticket 7", "(looked)")
 
 

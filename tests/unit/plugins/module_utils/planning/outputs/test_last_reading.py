@@ -206,7 +206,7 @@ def test_a_run_that_has_left_a_service_embedded_and_then_lost_a_node_does_not_sa
 
 GUARDED = fleets.invalidated(guarded=True, record=fleets.record(direction="reverse"))
 RENAMING = fleets.invalidated(record=fleets.record(direction="rename", rename_to="shop", renamed_from="orders"))
-ONE_MISSING = "and one node is missing: orders-2."
+ONE_MISSING = "but orders-2 does not serve."
 
 
 @pytest.mark.parametrize(
@@ -234,7 +234,7 @@ def test_of_a_service_that_serves_in_part_a_run_says_where_it_is_which_node_is_m
 @pytest.mark.parametrize(
     ("ready", "headline"),
     [
-        (2, "orders is up, and serves with 2 of 3 pods. Its store is migrated, and one pod is missing."),
+        (2, "orders is up, and serves with 2 of 3 pods. Its store is migrated, but one pod does not serve."),
         (0, "orders is down. It is not migrated."),
     ],
 )

@@ -54,7 +54,8 @@ def test_a_command_has_a_line_of_its_own_and_the_json_keeps_its_values():
     orders = status["services"]["orders"]
 
     assert len(row) <= 120 and row.endswith(" resume")
-    assert f"  {orders['command']}" in below and f"orders: locked by {orders['lock']}." in below
+    assert f"  {orders['command']}" in below
+    assert f"orders: locked by run {holder['run_id']} of ci on elsewhere since {holder['since']}." in below
     assert orders["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
     assert orders["last_run"] == holder["run_id"]
 
