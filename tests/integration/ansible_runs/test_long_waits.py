@@ -16,7 +16,7 @@ import pytest
 import yaml
 
 from lab import playbooks
-from support.fleets.fleet import Run, wait_for
+from support.fleets.fleet import PATIENCE_SECONDS, Run, wait_for
 from support.machine.awx_here import collections_path
 
 SERVICES = {"orders-1": "orders", "orders-2": "orders", "users-1": "users"}
@@ -34,10 +34,22 @@ SITE = """
 """
 
 
+def _write_site(folder: Path) -> None:
+    local = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
+    hosts = {host: {"atlasdb_service_name": service} for host, service in SERVICES.items()}
+    (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": local}}))
+    (folder / "hook.yml").write_text(HOOK)
+    (folder / "site.yml").write_text(SITE)
+
+
+def _build_variables(folder: Path, begun: Path) -> dict[str, str]:
+    return {"begun": str(begun), "go": str(folder / "go"), "atlasdb_before_stop_tasks": str(folder / "hook.yml")}
+
+
 def _begin(folder: Path, name: str, **settings: str) -> Run:
     """Begin a run whose hook lasts until the file `go` exists, and return when the hook has begun."""
     begun = folder / f"{name}.begun"
-    variables = {"begun": str(begun), "go": str(folder / "go"), "atlasdb_before_stop_tasks": str(folder / "hook.yml")}
+    variables = _build_variables(folder, begun)
     command = playbooks.command(folder / "hosts.yml", str(folder / "site.yml"), "-e", json.dumps(variables))
     run = Run(folder / name, command, (), settings)
     wait_for(lambda: begun.exists() or run.process.poll() is not None, "the hook")
@@ -48,11 +60,7 @@ def _begin(folder: Path, name: str, **settings: str) -> Run:
 def runs(tmp_path_factory):
     """Three runs at once. `so_far` is what the last, with the default callback, had printed while its hook ran."""
     folder = tmp_path_factory.mktemp("waits")
-    local = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
-    hosts = {host: {"atlasdb_service_name": service} for host, service in SERVICES.items()}
-    (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": local}}))
-    (folder / "hook.yml").write_text(HOOK)
-    (folder / "site.yml").write_text(SITE)
+    _write_site(folder)
     with_posix = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{collections_path()}"
     for_json = {"ANSIBLE_DEPRECATION_WARNINGS": "0", "ANSIBLE_COLLECTIONS_PATH": with_posix}
     try:
@@ -86,3 +94,24 @@ def test_the_progress_callback_says_a_wait_in_its_own_way_only(runs):
 
 def test_the_output_of_the_json_callback_stays_one_document(runs):
     assert set(json.loads(runs.json)["stats"]) == set(SERVICES)
+
+
+@pytest.mark.long("faults")
+def test_awx_gets_the_line_as_an_event_while_the_run_waits(tmp_path):
+    import ansible_runner
+
+    def end_hook_after_line(event: dict) -> bool:
+        if "users: the run waits" in event.get("stdout", ""):
+            (tmp_path / "go").touch()
+        return True
+
+    _write_site(tmp_path)
+    try:
+        run = ansible_runner.run(
+            private_data_dir=str(tmp_path), playbook=str(tmp_path / "site.yml"), inventory=str(tmp_path / "hosts.yml"),
+            extravars=_build_variables(tmp_path, tmp_path / "begun"), envvars=playbooks.environment(), quiet=True,
+            event_handler=end_hook_after_line, timeout=PATIENCE_SECONDS, cancel_callback=lambda: False,
+        )  # fmt: skip
+    finally:
+        (tmp_path / "go").touch()
+    assert run.status == "successful"

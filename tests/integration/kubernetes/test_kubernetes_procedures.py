@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -220,3 +221,14 @@ def test_one_plan_refuses_each_workload_that_cannot_be_held_and_changes_nothing(
             for name, workload in named.items()
         }
         assert found == {name: {code} - {None} for name, (code, *_how) in MISTAKES.items()}, run.tail
+
+
+def test_a_run_says_that_it_waits_for_pods_that_end_and_start_slowly_with_the_workloads_own_limit(
+    cluster, lab, tmp_path
+):
+    shape = Shape(replicas=2, grace_seconds=600, pre_stop_seconds=20, start_seconds=20)
+    with workloads(cluster, lab, tmp_path, shape) as services:
+        output = services.migrate().output
+    until_end = re.findall(r"at most (\d+) s more, for the pods of \S+ to end", output)
+    assert until_end and int(until_end[0]) > 120, output
+    assert re.search(r"s more, for a pod of \S+ to come further, 0 of 2 ready", output), output
