@@ -15,11 +15,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from urllib.parse import quote, unquote
 
 MASK = "********"
+TEXT_OF_A_LINE = re.compile(r"\S[^\n\r\v\f\x1c-\x1e\x85\u2028\u2029]*")
+"""Matches a line without its indentation, up to any line break that str.splitlines knows."""
 
 _SECRET_WORDS = ("passw", "passphrase", "pwd", "secret", "token", "credential", "private", "authorization")
 _SECRET_SUFFIXES = ("key", "keys", "pass", "pw")
 _ENCRYPTED_VALUE = re.compile(r"\$\{enc:[^}\n]*\}?")
-_PRIVATE_KEY = re.compile(r"(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----).*?(?=-----END|\Z)", re.DOTALL)
+_PRIVATE_KEY = re.compile(r"(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)(.*?)(?=-----END|\Z)", re.DOTALL)
 _URL_PASSWORD = re.compile(r"(://[^\s/:@]*):[^\s/@]+@")
 _WORD = re.compile(r"""[^\s"']+""")
 _UNESCAPED_URL_PASSWORD = re.compile(r"(://[^/:@]*:|:(?:thin|oci):(?:(?!:(?:thin|oci):)[^/@])*/).*")
@@ -47,9 +49,9 @@ def redact(text: str) -> str:
     """Return ``text``, a piece of configuration or a diff of it, with its secrets masked.
 
     It goes by lines, so it hides too much rather than too little: after a secret's key everything up to the end of the
-    line, and the deeper lines after it. For a whole file redaction.mask() is more exact.
+    line, and the deeper lines after it. For a whole file redaction.mask() is more exact. Every line break stays.
     """
-    return _redact_lines(_PRIVATE_KEY.sub(rf"\1{MASK}", text))
+    return _redact_lines(_PRIVATE_KEY.sub(lambda key: key[1] + TEXT_OF_A_LINE.sub(MASK, key[2]), text))
 
 
 def _redact_lines(text: str) -> str:
@@ -57,7 +59,7 @@ def _redact_lines(text: str) -> str:
     hidden_below: re.Match[str] | None = None
     option_at: int | None = None
     for line in text.splitlines(keepends=True):
-        body = line.rstrip("\r\n")
+        body = line.splitlines()[0]
         if not body:
             lines.append(line)
             continue

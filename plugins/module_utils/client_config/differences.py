@@ -2,77 +2,141 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the unified diff of two texts, in a time that grows with their length and not with its square."""
+"""Compares two lists of lines, in a time that grows with their length, and writes the hunks of a unified diff.
+
+This is the patience diff. Python's difflib may compare each line with every other, and that repeatedly.
+"""
 
 from __future__ import annotations
 
 import bisect
-import difflib
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
-_MAX_LINE_PAIRS = 1_000_000
-"""The largest product of two texts' line counts that is left to difflib, which may compare all pairs repeatedly."""
+CONTEXT_LINES = 3
+NO_FINAL_NEWLINE = "\\ No newline at end of file\n"
 
-
-def build_unified_diff(name: str, before: str, after: str) -> str:
-    """Return the unified diff of two texts, which must hold no secret."""
-    old, new = before.splitlines(), after.splitlines()
-    matcher = difflib.SequenceMatcher if len(old) * len(new) <= _MAX_LINE_PAIRS else _PatienceMatcher
-    lines = [line for hunk in matcher(None, old, new).get_grouped_opcodes() for line in _format_hunk(hunk, old, new)]
-    return "".join(f"{line}\n" for line in (f"--- {name} before", f"+++ {name} after", *lines)) if lines else ""
+_MAX_ROUNDS = 8
+"""How often a stretch is divided further. Each round reads it again; what is left then counts as changed."""
 
 
-def _format_hunk(hunk: Sequence[tuple[str, int, int, int, int]], old: list[str], new: list[str]) -> Iterator[str]:
-    yield f"@@ -{_format_hunk_range(hunk[0][1], hunk[-1][2])} +{_format_hunk_range(hunk[0][3], hunk[-1][4])} @@"
-    for operation, old_start, old_end, new_start, new_end in hunk:
-        yield from (f"{' ' if operation == 'equal' else '-'}{line}" for line in old[old_start:old_end])
-        if operation != "equal":
-            yield from (f"+{line}" for line in new[new_start:new_end])
+class Change(NamedTuple):
+    """The old lines from ``old_start`` up to ``old_end`` give way to the new ones from ``new_start`` to ``new_end``."""
+
+    old_start: int
+    old_end: int
+    new_start: int
+    new_end: int
 
 
-def _format_hunk_range(start: int, end: int) -> str:
-    return str(end) if end - start == 1 else f"{start + (end > start)},{end - start}"
+class Hunk(NamedTuple):
+    """The old lines from ``start`` up to ``end``, which are the ``changes`` and their context."""
+
+    start: int
+    end: int
+    changes: list[Change]
 
 
-class _PatienceMatcher(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Python 3.8 takes no argument here
-    """A fast matcher for large diffs: it pairs the lines that each text has once, and the equal lines around them.
+def find_changes(old: Sequence[str], new: Sequence[str]) -> list[Change]:
+    """Return the changes that turn the lines ``old`` into ``new``, in their order."""
+    return list(_narrow_down(old, new, Change(0, len(old), 0, len(new)), _MAX_ROUNDS))
 
-    This is one round of the patience diff.
+
+def group_into_hunks(changes: Sequence[Change], old_length: int) -> list[Hunk]:
+    """Return the ``changes`` of a file with ``old_length`` lines, with the usual context."""
+    hunks: list[Hunk] = []
+    for change in changes:
+        start = max(change.old_start - CONTEXT_LINES, 0)
+        hunk = Hunk(start, min(change.old_end + CONTEXT_LINES, old_length), [change])
+        if hunks and start <= hunks[-1].end:
+            hunk = join_hunks(hunks.pop(), hunk)
+        hunks.append(hunk)
+    return hunks
+
+
+def join_hunks(first: Hunk, second: Hunk) -> Hunk:
+    """Return one hunk for two that overlap. It takes over the list of ``first``, since a copy would cost its length."""
+    first.changes.extend(second.changes)
+    return first._replace(end=max(first.end, second.end))
+
+
+def format_hunk(hunk: Hunk, old: Sequence[str], new: Sequence[str]) -> Iterator[str]:
+    """Yield the header of the ``hunk``, and its lines as ``old`` and ``new`` spell them, with their endings."""
+    first = hunk.changes[0]
+    last = hunk.changes[-1]
+    new_start = hunk.start + first.new_start - first.old_start
+    new_end = hunk.end + last.new_end - last.old_end
+    yield f"@@ -{_format_range(hunk.start, hunk.end)} +{_format_range(new_start, new_end)} @@\n"
+
+    position = hunk.start
+    for change in hunk.changes:
+        yield from (f" {line}" for line in old[position : change.old_start])
+        yield from (f"-{line}" for line in old[change.old_start : change.old_end])
+        yield from (f"+{line}" for line in new[change.new_start : change.new_end])
+        position = change.old_end
+    yield from (f" {line}" for line in old[position : hunk.end])
+
+
+def index_lines(lines: Sequence[str], start: int, end: int) -> dict[str, list[int]]:
+    """Return the numbers at which each of the ``lines`` from ``start`` up to ``end`` stands, in rising order."""
+    numbers = defaultdict(list)
+    for number in range(start, end):
+        numbers[lines[number]].append(number)
+    return dict(numbers)
+
+
+def _format_range(start: int, end: int) -> str:
+    """Return a slice of lines as a hunk's header has it. An empty one is named by the line before it."""
+    if end - start == 1:
+        return str(end)
+    first = start + 1 if end > start else start
+    return f"{first},{end - start}"
+
+
+def _narrow_down(old: Sequence[str], new: Sequence[str], stretch: Change, rounds: int) -> Iterator[Change]:
+    """Yield the changes within ``stretch``: pair lines that both sides have, and compare what lies between them."""
+    stretch = _strip_equal_ends(old, new, stretch)
+    if stretch.old_start == stretch.old_end and stretch.new_start == stretch.new_end:
+        return
+    pairs = _find_longest_rising_sequence(_pair_lines(old, new, stretch)) if rounds else []
+    if not pairs:
+        yield stretch
+        return
+
+    old_start = stretch.old_start
+    new_start = stretch.new_start
+    for old_end, new_end in [*pairs, (stretch.old_end, stretch.new_end)]:
+        if old_start < old_end or new_start < new_end:
+            yield from _narrow_down(old, new, Change(old_start, old_end, new_start, new_end), rounds - 1)
+        old_start = old_end + 1
+        new_start = new_end + 1
+
+
+def _strip_equal_ends(old: Sequence[str], new: Sequence[str], stretch: Change) -> Change:
+    old_start, old_end, new_start, new_end = stretch
+    while old_start < old_end and new_start < new_end and old[old_start] == new[new_start]:
+        old_start += 1
+        new_start += 1
+    while old_start < old_end and new_start < new_end and old[old_end - 1] == new[new_end - 1]:
+        old_end -= 1
+        new_end -= 1
+    return Change(old_start, old_end, new_start, new_end)
+
+
+def _pair_lines(old: Sequence[str], new: Sequence[str], stretch: Change) -> list[tuple[int, int]]:
+    """Return the old and the new number of each line that both sides of ``stretch`` have once, in the old order.
+
+    If there is no such line, the first of several equal lines is paired with the first, and so on.
     """
-
-    a: list[str]
-    b: list[str]
-
-    def get_matching_blocks(self) -> list[difflib.Match]:
-        old, new = self.a, self.b
-        blocks, old_at, new_at = [], 0, 0
-        for old_end, new_end in [
-            (0, 0),
-            *_find_longest_increasing_subsequence(_pair_unique_lines(old, new)),
-            (len(old), len(new)),
-        ]:
-            if old_end < old_at or new_end < new_at:
-                continue
-            back = 0
-            while back < min(old_end - old_at, new_end - new_at) and old[old_end - back - 1] == new[new_end - back - 1]:
-                back += 1
-            old_at, new_at = old_end, new_end
-            while old_at < len(old) and new_at < len(new) and old[old_at] == new[new_at]:
-                old_at, new_at = old_at + 1, new_at + 1
-            if size := old_at - old_end + back:
-                blocks.append(difflib.Match(old_end - back, new_end - back, size))
-        return [*blocks, difflib.Match(len(old), len(new), 0)]
+    in_old = index_lines(old, stretch.old_start, stretch.old_end)
+    in_new = index_lines(new, stretch.new_start, stretch.new_end)
+    common = [line for line in in_old if line in in_new]
+    unique = [line for line in common if len(in_old[line]) == len(in_new[line]) == 1]
+    return sorted(pair for line in unique or common for pair in zip(in_old[line], in_new[line]))
 
 
-def _pair_unique_lines(old: list[str], new: list[str]) -> list[tuple[int, int]]:
-    """Return the old and the new line number of each line that occurs once in both texts, in the order of ``old``."""
-    in_old, in_new = Counter(old), Counter(new)
-    numbers = {line: number for number, line in enumerate(new) if in_old[line] == in_new[line] == 1}
-    return [(number, numbers[line]) for number, line in enumerate(old) if line in numbers]
-
-
-def _find_longest_increasing_subsequence(pairs: list[tuple[int, int]]) -> list[tuple[int, int]]:
+def _find_longest_rising_sequence(pairs: list[tuple[int, int]]) -> list[tuple[int, int]]:
     """Return the longest subsequence of ``pairs`` whose second numbers increase."""
     lowest_ends: list[int] = []
     lengths = []

@@ -2,265 +2,197 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Cuts a change of a YAML file into hunks that ``patch`` and ``git apply`` put in the right place, or not at all.
+"""Chooses the context of a patch's hunks, so that ``git apply`` puts each in the right place of a YAML file, or fails.
 
-The lines around a change decide under which key it lands. The usual three lines of context cannot hold it there:
+A masked line matches nothing, so a hunk leaves out the lines that may be secrets, as far as these rules allow:
 
-- A secret may be among them, and a masked line matches nothing.
-- ``patch`` ignores up to two lines of context at each end. So a hunk removes and adds again the outermost lines that
-  must match.
-- ``git apply`` takes a hunk without a last line of context for the end of the file. ``patch`` does so only if the hunk
-  begins with three such lines, and only then does it insist on a single line of context at the end.
-- The ``patch`` of macOS takes a hunk without a first line of context for the start of the file, unless it has context
-  between two changes. It ignores as many lines at both ends as that context has, also lines that it removes.
-
-So a hunk has one line of context at each end wherever no secret forbids that. Any other shape comes with a check in the
-normal format of ``diff``, of which ``patch`` ignores nothing, and which ``git apply`` skips.
+- The next line of YAML must follow a change. Otherwise lines that only a copy has could end up under another key. And
+  ``git apply`` takes a hunk without context after its change for the end of the file.
+- The last line of YAML must precede a change that adds lines at the end of a block, since only it shows which block.
+- A hunk's old lines must stand in the file only once, and the patch must not apply a second time.
+- ``patch`` takes a hunk with less context after its change than before it for the end of the file.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+import bisect
+from collections.abc import Sequence
 
-KEPT, REMOVED, ADDED = " ", "-", "+"
-_FULL_CONTEXT = 3
-_MIN_CHECKED = 5
-"""The rows that a check needs: a full context, one that it rewrites, and one that follows."""
+from .differences import CONTEXT_LINES, Change, Hunk, find_changes, index_lines, join_hunks
+from .secrecy import Secrecy
 
-
-class Row(NamedTuple):
-    """A ``line`` of the old file, the new one or both, as its ``sign`` says, and how it may be ``shown``."""
-
-    sign: str
-    line: str
-    shown: str
-
-    @property
-    def is_hidden(self) -> bool:
-        """Whether a hunk that has this row needs a secret which the change itself does not need."""
-        return self.sign == KEPT and self.shown != self.line
-
-    @property
-    def indent(self) -> int | None:
-        return indent_of(self.line)
+_NEAREST_PLACES = 20
+"""At how many places above and below its own a hunk is tried. ``git apply`` takes the nearest place that fits."""
 
 
-def indent_of(line: str) -> int | None:
-    """Return the depth of a ``line`` in the YAML; None for a comment or an empty line."""
-    text = line.lstrip()
-    return len(line) - len(text) if text and not text.startswith("#") else None
+def cut_into_hunks(old: Sequence[str], new: Sequence[str], secrecy: Sequence[Secrecy]) -> list[Hunk]:
+    """Return the hunks that turn the lines ``old`` into ``new``. ``secrecy`` is that of each old line."""
+    return _Cutter(old, new, secrecy).cut()
 
 
-class _Check(NamedTuple):
-    """The rows before ``end`` must be in the old or the new file, as ``signs`` allows.
+class _Outline:
+    """The ``lines`` of one file, and what their indentation says about them."""
 
-    They are ``length`` or more, besides the ``trail`` of context.
-    """
+    def __init__(self, lines: Sequence[str], paths: dict[tuple[int, str], int]) -> None:
+        """``paths`` numbers the chains of keys, by the parent's number and the last key. Two files share it."""
+        self.lines = lines
+        self.parents: dict[int, int] = {}
+        """For each line of YAML, the number of the chain of keys that it stands under."""
+        open_keys = [(-1, -1)]
+        for number, line in enumerate(lines):
+            if not line.strip() or line.lstrip().startswith("#"):
+                continue
+            depth = _measure_depth(line)
+            while open_keys[-1][0] >= depth:
+                open_keys.pop()
+            parent = open_keys[-1][1]
+            self.parents[number] = parent
+            open_keys.append((depth, paths.setdefault((parent, line.partition(":")[0]), len(paths))))
+        self._yaml_lines = list(self.parents)
+        self._places = index_lines(lines, 0, len(lines))
 
-    end: int
-    trail: int
-    signs: str = REMOVED + ADDED
-    length: int = 2
+    def measure_next_depth(self, number: int) -> int:
+        """Return the depth of the first line of YAML from the line ``number`` on; 0 if there is none."""
+        position = bisect.bisect_left(self._yaml_lines, number)
+        if position == len(self._yaml_lines):
+            return 0
+        return _measure_depth(self.lines[self._yaml_lines[position]])
 
-
-class _Hunk(NamedTuple):
-    """The rows from ``start`` up to ``end``. The first ``lead`` and the last ``trail`` of them are context."""
-
-    start: int
-    end: int
-    lead: int = 0
-    trail: int = 0
-    check: _Check | None = None
-    """Set if ``patch`` would apply the hunk although other lines follow it in the file."""
-
-    @property
-    def needs_trail(self) -> bool:
-        """Whether its last line of context must be in the old file."""
-        return bool(self.trail and (self.lead == _FULL_CONTEXT or (self.check and REMOVED in self.check.signs)))
-
-
-def build_diffs(rows: Sequence[Row]) -> list[list[str]]:
-    """Return the lines of the diffs that make the change of ``rows``, when they are applied one after the other.
-
-    A diff before or after the main one changes nothing. It fails in a file in which a hunk would be misplaced.
-    """
-    hunks = _plan_hunks(rows, spare_secrets=True)
-    bodies = [_side(rows[hunk.start + hunk.lead : hunk.end - hunk.trail], REMOVED) for hunk in hunks]
-    if all(_count(body, _side(rows, ADDED)) for body in bodies):
-        # These hunks might apply a second time.
-        hunks = _plan_hunks(rows, spare_secrets=False)
-    checks: dict[str, list[list[str]]] = {REMOVED: [], ADDED: []}
-    for check in (hunk.check for hunk in hunks if hunk.check and not hunk.needs_trail):
-        if options := [one for sign in check.signs if (one := _build_check(rows, check, sign))]:
-            _is_masked, sign, lines = min(options, key=lambda option: option[0])
-            checks[sign].append(lines)
-    exact = [lines for hunk in hunks if (lines := _build_exact_check(rows, hunk))]
-    return [*exact, *checks[REMOVED], [line for hunk in hunks for line in _format(rows, hunk)], *checks[ADDED]]
-
-
-def _plan_hunks(rows: Sequence[Row], spare_secrets: bool) -> list[_Hunk]:
-    hunks: list[_Hunk] = []
-    for start, end in _merge(rows, sorted(_find_anchored_changes(rows, spare_secrets))):
-        ends_file = _ends_file(rows, end)
-        precedes_secret = _MIN_CHECKED <= end < len(rows) and rows[end].is_hidden and not rows[end - 1].is_hidden
-        trail = int(end < len(rows))
-        end += trail and not precedes_secret
-        first = max(start + 1 - _FULL_CONTEXT, hunks[-1].end if hunks else 0)
-        context, check = rows[first : start + 1], _Check(end, trail)
-        if spare_secrets and (added_until := _find_addition_after_secret(rows, first, start, end)):
-            # The first hunk gives patch the line number, at which it applies the second without its context.
-            follows = int(added_until < len(rows))
-            hunks.append(_Hunk(first, start, trail=1))
-            check = _Check(end, trail, ADDED, max(2, end - trail - added_until + 1))
-            hunks.append(_Hunk(start, added_until + follows, 1, follows, check))
-        elif not (ends_file or precedes_secret):
-            hunks.append(_Hunk(start, end, trail=trail))
-        elif all(row.sign == KEPT for row in context) and not (spare_secrets and any(row.is_hidden for row in context)):
-            is_short = len(context) < _FULL_CONTEXT
-            lead = 0 if is_short and spare_secrets else len(context)
-            hunks.append(_Hunk(first, end, lead, trail, check if is_short else None))
+    def find_fits(self, hunk: Hunk, old: Sequence[str]) -> list[int]:
+        """Return by how many lines ``git apply`` could shift the ``hunk`` of the file ``old``, to apply it here."""
+        part = old[hunk.start : hunk.end]
+        if hunk.end == hunk.changes[-1].old_end:
+            starts = [len(self.lines) - len(part)]
+        elif hunk.start == 0:
+            starts = [0]
         else:
-            hunks.append(_Hunk(start, end, trail=trail, check=check))
-    for at, hunk in enumerate(hunks):
-        following = hunks[at + 1].start if hunks[at + 1 :] else len(rows)
-        hunks[at] = _add_leading_context(rows, hunk, range(hunks[at - 1].end if at else 0, following))
-    return hunks
+            rarest = min(range(len(part)), key=lambda offset: len(self._places.get(part[offset], ())))
+            places = self._places.get(part[rarest], [])
+            own = bisect.bisect_left(places, hunk.start + rarest)
+            starts = [place - rarest for place in places[max(own - _NEAREST_PLACES, 0) : own + _NEAREST_PLACES]]
+        return [start - hunk.start for start in starts if start >= 0 and self.lines[start : start + len(part)] == part]
+
+    def has_line(self, number: int, line: str) -> bool:
+        return 0 <= number < len(self.lines) and self.lines[number] == line
 
 
-def _add_leading_context(rows: Sequence[Row], hunk: _Hunk, free: range) -> _Hunk:
-    """Return the ``hunk`` in a shape that macOS takes, within the ``free`` rows, and without a secret if possible."""
-    if hunk.lead or not hunk.start:
-        return hunk
-    led = hunk._replace(start=hunk.start - 1, lead=1) if hunk.start - 1 in free else hunk
-    if led.lead and (not rows[led.start].is_hidden or any(row.is_hidden for row in rows[hunk.start : hunk.end])):
-        return led
-    for shape in (hunk, hunk._replace(end=hunk.end + 1), hunk._replace(trail=0)):
-        is_free = shape.end - 1 in free and not (shape.end > hunk.end and rows[hunk.end].is_hidden)
-        has_inner_context = any(row.sign == KEPT for row in rows[shape.start + 1 : shape.end - shape.trail - 1])
-        if is_free and (has_inner_context if shape.trail else shape.end == len(rows)):
-            return shape
-    return led
+class _Cutter:
+    """Applies the rules of this module to one file."""
 
+    def __init__(self, old: Sequence[str], new: Sequence[str], secrecy: Sequence[Secrecy]) -> None:
+        paths: dict[tuple[int, str], int] = {}
+        self._old = _Outline(old, paths)
+        self._new = _Outline(new, paths)
+        self._length = len(old)
+        self._secrecy = secrecy
+        self._changes = find_changes(old, new)
+        self._anchors = self._list_anchors()
 
-def _build_exact_check(rows: Sequence[Row], hunk: _Hunk) -> list[str]:
-    """Return a diff in the normal format that changes nothing, and needs the old lines of an unusual ``hunk``."""
-    ends_file = hunk.lead == _FULL_CONTEXT and not hunk.trail
-    if ends_file or (hunk.lead == hunk.trail == 1 and not hunk.needs_trail):
-        return []
-    start = hunk.start + min(hunk.lead, _FULL_CONTEXT - 1)
-    end = hunk.end - (0 if hunk.needs_trail else hunk.trail)
-    lines, before = [row.shown for row in rows[start:end] if row.sign != ADDED], len(_side(rows[:start], REMOVED))
-    span = f"{before + 1},{before + len(lines)}"
-    return lines and [f"{span}c{span}\n", *(f"< {line}" for line in lines), "---\n", *(f"> {line}" for line in lines)]
-
-
-def _find_addition_after_secret(rows: Sequence[Row], first: int, start: int, end: int) -> int | None:
-    """Return where the added rows end, if the rows from ``start`` only add some after a secret.
-
-    The rows from ``first`` must show where that secret is. Only ``git apply`` then needs it written in.
-    """
-    before = rows[first:start]
-    signs = "".join(row.sign for row in rows[first:end])
-    found = re.fullmatch(rf" {{{_FULL_CONTEXT}}}(\+{{{_FULL_CONTEXT + 1},}}) *", signs)
-    if not found or not rows[start].is_hidden or len(before) != 2 or any(row.is_hidden for row in before):
-        return None
-    return first + found.end(1) if _count([before[0].line], _side(rows, REMOVED)) == 1 else None
-
-
-def _find_anchored_changes(rows: Sequence[Row], spare_secrets: bool) -> Iterator[tuple[int, int]]:
-    """Yield each change with the YAML lines before and after it, and with more until they fit in one place only."""
-    anchors = [at for at, row in enumerate(rows) if row.sign == KEPT and row.indent is not None]
-    old = _side(rows, REMOVED)
-    for before, after in zip([-1, *anchors], [*anchors, len(rows)]):
-        changed = [at for at in range(before + 1, after) if rows[at].sign != KEPT]
-        if not changed:
-            continue
-        start, end = max(before, 0), min(after + 1, len(rows))
-        secrets = [at for at in range(start, changed[0]) if rows[at].is_hidden]
-        if spare_secrets and secrets and _begins_at_same_depth(rows[changed[0] : end]):
-            start = secrets[-1] + 1
-        while (lines := _side(rows[start:end], REMOVED)) and _count(lines, old) > 1:
-            if start and (end == len(rows) or not rows[start - 1].is_hidden):
-                start -= 1
+    def cut(self) -> list[Hunk]:
+        hunks: list[Hunk] = []
+        for hunk in self._anchor_changes():
+            free_from = hunks[-1].end if hunks else 0
+            if hunk.start < free_from:
+                self._append(hunks, hunk)
             else:
-                end += 1
-        while start and not (spare_secrets and rows[start - 1].is_hidden) and _fits_new_file(rows, start, end):
+                self._append(hunks, self._make_unique(self._add_usual_lead(hunk, free_from), free_from))
+        if not all(self._new.find_fits(hunk, self._old.lines) for hunk in hunks):
+            return hunks
+
+        # One hunk that does not fit the new file is enough: git applies all hunks or none.
+        once: list[Hunk] = []
+        for hunk in hunks:
+            self._append(once, hunk if once else self._prevent_second_fit(hunk))
+        return once
+
+    def _list_anchors(self) -> list[int]:
+        """Return the numbers of the old lines of YAML that stay as they are, under the same keys."""
+        anchors = []
+        start = 0
+        end_of_file = Change(self._length, self._length, len(self._new.lines), len(self._new.lines))
+        for change in [*self._changes, end_of_file]:
+            shift = change.new_start - change.old_start
+            for number in range(start, change.old_start):
+                if number in self._old.parents and self._old.parents[number] == self._new.parents[number + shift]:
+                    anchors.append(number)
+            start = change.old_end
+        return anchors
+
+    def _anchor_changes(self) -> list[Hunk]:
+        """Return the changes with the lines that hold them in place, and the usual context after them."""
+        hunks: list[Hunk] = []
+        for change in self._changes:
+            hunk = Hunk(self._find_start(change), self._find_end(change), [change])
+            if hunks and self._skip_plain_lines_up(hunk.start, change.old_start - CONTEXT_LINES) <= hunks[-1].end:
+                hunk = join_hunks(hunks.pop(), hunk)
+            hunks.append(hunk)
+        return hunks
+
+    def _find_start(self, change: Change) -> int:
+        old_depth = self._old.measure_next_depth(change.old_start)
+        continues_block = self._new.measure_next_depth(change.new_start) > old_depth
+        # Git takes a hunk at line 1 for the start of the file, and one without old lines is named by the line before.
+        follows_only_line = change.old_start == self._length == 1
+        if not (continues_block or follows_only_line):
+            return change.old_start
+        position = bisect.bisect_left(self._anchors, change.old_start)
+        return self._anchors[position - 1] if position else 0
+
+    def _find_end(self, change: Change) -> int:
+        position = bisect.bisect_left(self._anchors, change.old_end)
+        end = self._anchors[position] + 1 if position < len(self._anchors) else self._length
+        while end < min(change.old_end + CONTEXT_LINES, self._length) and self._secrecy[end] == Secrecy.NONE:
+            end += 1
+        return end
+
+    def _skip_plain_lines_up(self, start: int, limit: int) -> int:
+        """Return ``start``, moved up over lines without a possible secret, but not above the line ``limit``."""
+        while start > max(limit, 0) and self._secrecy[start - 1] == Secrecy.NONE:
             start -= 1
-        yield start, end
+        return start
+
+    def _add_usual_lead(self, hunk: Hunk, free_from: int) -> Hunk:
+        lead = CONTEXT_LINES
+        if hunk.end < self._length:
+            lead = min(lead, hunk.end - hunk.changes[-1].old_end)
+        first_changed = hunk.changes[0].old_start
+        # A hunk with the file's first line does not apply to a copy with another header. So only a neighbour has it.
+        top = 1 if first_changed > 1 else 0
+        limit = max(first_changed - lead, free_from, top)
+        return hunk._replace(start=self._skip_plain_lines_up(hunk.start, limit))
+
+    def _make_unique(self, hunk: Hunk, free_from: int) -> Hunk:
+        """Return the ``hunk`` with more context, until it fits nowhere else or overlaps the hunk before it."""
+        shifts = [shift for shift in self._old.find_fits(hunk, self._old.lines) if shift]
+        while shifts and hunk.start >= max(free_from, 1):
+            if hunk.end < self._length and self._secrecy[hunk.end] <= self._secrecy[hunk.start - 1]:
+                added = hunk.end
+                hunk = hunk._replace(end=added + 1)
+            else:
+                added = hunk.start - 1
+                hunk = hunk._replace(start=added)
+            shifts = [shift for shift in shifts if self._old.has_line(added + shift, self._old.lines[added])]
+        return hunk
+
+    def _prevent_second_fit(self, hunk: Hunk) -> Hunk:
+        """Return the ``hunk`` with more context before it, until the new file lacks its old lines."""
+        shifts = self._new.find_fits(hunk, self._old.lines)
+        start = hunk.start
+        while shifts and start > 0:
+            start -= 1
+            shifts = [shift for shift in shifts if self._new.has_line(start + shift, self._old.lines[start])]
+        return hunk._replace(start=start)
+
+    def _append(self, hunks: list[Hunk], hunk: Hunk) -> None:
+        """Add ``hunk`` to the ``hunks``, with at least as much context after its changes as before them."""
+        if hunks and hunk.start < hunks[-1].end:
+            hunk = join_hunks(hunks.pop(), hunk)
+        lead = hunk.changes[0].old_start - hunk.start
+        balanced_end = min(hunk.changes[-1].old_end + lead, self._length)
+        hunks.append(hunk._replace(end=max(hunk.end, balanced_end)))
 
 
-def _fits_new_file(rows: Sequence[Row], start: int, end: int) -> bool:
-    """Return whether a hunk of these rows would apply a second time."""
-    lines, new = _side(rows[start:end], REMOVED), _side(rows, ADDED)
-    return bool(_count(lines, new[-len(lines) :] if _ends_file(rows, end) else new))
-
-
-def _ends_file(rows: Sequence[Row], end: int) -> bool:
-    """Return whether only the end of the file, and no line of YAML, follows the change in the rows before ``end``."""
-    return end == len(rows) and (rows[-1].sign != KEPT or rows[-1].indent is None)
-
-
-def _begins_at_same_depth(rows: Sequence[Row]) -> bool:
-    """Return whether the new lines have the parent key of the old ones, whatever stands before both."""
-    old, new = (
-        next((row.indent for row in rows if row.sign in (KEPT, sign) and row.indent is not None), 0)
-        for sign in (REMOVED, ADDED)
-    )
-    return new in (old, 0)
-
-
-def _merge(rows: Sequence[Row], spans: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:
-    """Join the ``spans`` that leave too few rows between them for the context of both."""
-    merged: list[tuple[int, int]] = []
-    for start, end in spans:
-        if merged and start <= merged[-1][1] + (not rows[start - 1].is_hidden):
-            merged[-1] = merged[-1][0], max(end, merged[-1][1])
-        else:
-            merged.append((start, end))
-    return merged
-
-
-def _build_check(rows: Sequence[Row], check: _Check, sign: str) -> tuple[bool, str, list[str]] | None:
-    """Return a hunk that changes nothing, and applies only if the old or the new file passes the ``check``.
-
-    Before it stand whether it has a masked line, and the ``sign`` of that file. None if the file is too short.
-    """
-    file = [row._replace(sign=KEPT) for row in rows if row.sign in (KEPT, sign)]
-    lines, end = _side(rows, sign), len(_side(rows[: check.end], sign))
-    start = end - check.trail - check.length
-    while start > 0 and _count(lines[start:end], lines) > 1:
-        start -= 1
-    start -= _FULL_CONTEXT - 1
-    if start < 0:
-        return None
-    is_masked = any(row.is_hidden for row in file[start:end])
-    return is_masked, sign, list(_format(file, _Hunk(start, end, _FULL_CONTEXT, check.trail)))
-
-
-def _format(rows: Sequence[Row], hunk: _Hunk) -> Iterator[str]:
-    old, new = (
-        _format_range(len(_side(rows[: hunk.start], sign)), len(_side(rows[: hunk.end], sign)))
-        for sign in (REMOVED, ADDED)
-    )
-    yield f"@@ -{old} +{new} @@\n"
-    outermost = hunk.start + hunk.lead, hunk.end - hunk.trail - 1
-    for at in range(hunk.start, hunk.end):
-        row = rows[at]
-        signs = (REMOVED, ADDED) if row.sign == KEPT and at in outermost else (row.sign,)
-        yield from (sign + row.shown for sign in signs)
-
-
-def _format_range(start: int, end: int) -> str:
-    """Return a slice of lines as a hunk's header has it. An empty one is named by the line before it."""
-    return f"{start + (end > start)},{end - start}"
-
-
-def _side(rows: Sequence[Row], sign: str) -> list[str]:
-    """Return the lines of the old file for REMOVED, and those of the new one for ADDED."""
-    return [row.line for row in rows if row.sign in (KEPT, sign)]
-
-
-def _count(part: list[str], lines: list[str]) -> int:
-    return sum(lines[at : at + len(part)] == part for at in range(len(lines) + 1))
+def _measure_depth(line: str) -> int:
+    """Return the indentation of a ``line`` of YAML. An item of a list is deeper than a key in the same column."""
+    text = line.lstrip()
+    return len(line) - len(text) + text.startswith("- ")

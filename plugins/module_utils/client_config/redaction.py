@@ -2,78 +2,126 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Hides the secrets of a whole configuration file, which it finds by parsing it."""
+"""Hides the secrets of a whole configuration file, which it finds by parsing it.
+
+Masking keeps every line break. So a diff compares the true lines, and shows each as the masked text has it.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
-from ..masking import MASK, is_secret_name, redact
+from ..masking import MASK, TEXT_OF_A_LINE, is_secret_name, redact
 from ..refusal import Refusal
-from .documents import Document, Mapping, Scalar, Sequence, is_null, parse, resolved
+from .documents import Document, DocumentNode, Mapping, Scalar, Sequence, is_null, parse, resolved
+from .secrecy import Secrecy, has_token, judge_value, mask_tokens
 
 _MARKS_OF_A_BLOCK = ("keyValueService", "timelockRuntime")
-_OWN_KEYS = (*_MARKS_OF_A_BLOCK, "initializeAsync", "leader", "namespace", "timelock")
-"""The keys of AtlasDB's blocks that bear on a run. All other values are the service's, and any may be a secret."""
-_NAME_DIGITS = 3
-"""A key with more digits than a name such as sha256Checksum may itself be a token."""
-_COMMENT = re.compile(r"(?<!\S)#.*")
-_VALUE_IN_COMMENT = re.compile(r"(^#[# ]*(?:- )?[\w.-]+: +(?=\S+\s*$)|(?<=\w)://)(\S+)")
+_OWN_KEYS = (*_MARKS_OF_A_BLOCK, "initializeAsync", "leader", "lock", "namespace", "timelock", "timestamp")
+"""The keys of AtlasDB's blocks that bear on a run. All other values are foreign, and any may be a secret."""
+_COMMENT = re.compile(r"(?<!\S)#[^\n\r\x85\u2028\u2029]*")
+_VALUE_IN_COMMENT = re.compile(r"(?:^#[# ]*(?:- )?(?P<key>[\w.-]+): +(?=\S+\s*$)|(?<=\w)(?=://))(?P<value>\S+)")
 """The value of a setting that is commented out, or the rest of a URL. Other words of a comment are taken for prose."""
-_TOKEN = re.compile(r"(?<![^\W_])(?=[^\W_]*\d)(?=\d*[^\W\d_])[^\W_]{12,}")
 
 
-def mask_change(
-    before: Document, after: Document, is_harmless: Callable[[str], object] = lambda _value: False
-) -> tuple[str, str]:
-    """The texts of a file before and after a change, without secrets and without the service's unchanged values."""
-    old, new = _find_foreign_values(before), _find_foreign_values(after)
-    hidden = {value for value in {one.value for one in old} & {one.value for one in new} if not is_harmless(value)}
-    comments = set(_COMMENT.findall(before.text)) & set(_COMMENT.findall(after.text))
+class _Value(NamedTuple):
+    """A foreign value, or one line of it, with its offsets in the file."""
 
-    def show_value(value: re.Match[str]) -> str:
-        return value[0] if is_harmless(value[2]) else value[1] + MASK
-
-    def show_comment(comment: re.Match[str]) -> str:
-        return _TOKEN.sub(MASK, _VALUE_IN_COMMENT.sub(show_value, comment[0]) if comment[0] in comments else comment[0])
-
-    def show(document: Document, values: list[Scalar]) -> str:
-        return _COMMENT.sub(show_comment, masked(document, [one for one in values if one.value in hidden]))
-
-    return show(before, old), show(after, new)
+    start: int
+    end: int
+    text: str
+    secrecy: Secrecy
 
 
-def _find_foreign_values(document: Document) -> list[Scalar]:
-    values, waiting = [], [document.root]
-    while waiting:
-        node = waiting.pop()
-        if isinstance(node, Mapping):
-            own = list(map(node.entry, _OWN_KEYS)) if any(map(node.entry, _MARKS_OF_A_BLOCK)) else []
-            foreign = [entry for entry in node.entries if entry not in own]
-            waiting += [entry.value for entry in foreign]
-            keys = [entry.key for entry in foreign if isinstance(entry.key, Scalar) and _TOKEN.match(entry.key.value)]
-            values += [key for key in keys if sum(map(str.isdigit, key.value)) > _NAME_DIGITS]
-        elif isinstance(node, Sequence):
-            waiting += node.items
-        elif isinstance(node, Scalar):
-            values.append(node)
-    return values
+class MaskedChange:
+    """A file before and after a change, as it may be shown."""
+
+    def __init__(self, before: Document, after: Document) -> None:
+        self._before = before
+        self._after = after
+        self._old_values = list(_find_foreign_values(before))
+        self._new_values = list(_find_foreign_values(after))
+        self._kept_values = {value.text for value in self._old_values} & {value.text for value in self._new_values}
+        self._kept_comments = set(_COMMENT.findall(before.text)) & set(_COMMENT.findall(after.text))
+
+    def show_before(self, masked_from: Secrecy) -> str:
+        """Return the old text without its secrets, and without the unchanged values from that secrecy upwards."""
+        return self._show(self._before, self._old_values, masked_from)
+
+    def show_after(self, masked_from: Secrecy) -> str:
+        """Return the new text, masked in the same way."""
+        return self._show(self._after, self._new_values, masked_from)
+
+    def _show(self, document: Document, values: list[_Value], masked_from: Secrecy) -> str:
+        def is_hidden(secrecy: Secrecy, is_kept: bool) -> bool:
+            # A reviewer must see what changes, so a changed value is masked only if it looks like a secret.
+            return secrecy >= (masked_from if is_kept else Secrecy.LIKELY)
+
+        def show_comment(comment: re.Match[str]) -> str:
+            def show_value(found: re.Match[str]) -> str:
+                secrecy = judge_value(found["key"] or "", found["value"])
+                if not is_hidden(secrecy, comment[0] in self._kept_comments):
+                    return found[0]
+                return (found[0][: -len(found["value"])] or "://") + MASK
+
+            return mask_tokens(_VALUE_IN_COMMENT.sub(show_value, comment[0]), MASK)
+
+        secrets = _find_named_secrets(document)
+        hidden = [(one.start, one.end) for one in values if is_hidden(one.secrecy, one.text in self._kept_values)]
+        without_secrets = _mask_spans(document, secrets).splitlines(keepends=True)
+        without_values = _mask_spans(document, [*secrets, *hidden]).splitlines(keepends=True)
+        # A masked value may have been the sign that the next line is a secret, as the first line of a private key is.
+        lines = [
+            line if line.strip().lstrip("-+# \t") == MASK else other
+            for line, other in zip(without_secrets, without_values)
+        ]
+        return _COMMENT.sub(show_comment, "".join(lines))
 
 
 def mask(text: str) -> str:
     """A whole configuration file without its secrets, found by parsing it. Invalid YAML goes through redact()."""
     try:
-        return masked(parse(text))
+        document = parse(text)
     except Refusal:
         return redact(text)
+    return _mask_spans(document, _find_named_secrets(document))
 
 
-def masked(document: Document, more: Iterable[Scalar] = ()) -> str:
-    """The text of a parsed file without its secrets, and without ``more`` of its values."""
-    spans, hidden = [], set()
+def _find_foreign_values(document: Document) -> Iterator[_Value]:
+    """Yield the values that are not AtlasDB's, and the keys that may be secrets themselves."""
+    waiting: list[tuple[str, DocumentNode | None]] = [("", document.root)]
+    while waiting:
+        key, node = waiting.pop()
+        if isinstance(node, Scalar):
+            yield from _judge_scalar(document, key, node)
+        elif isinstance(node, Sequence):
+            waiting += [(key, item) for item in node.items]
+        elif isinstance(node, Mapping):
+            own_keys = _OWN_KEYS if any(map(node.entry, _MARKS_OF_A_BLOCK)) else ()
+            for entry in node.entries:
+                name = entry.key.value if isinstance(entry.key, Scalar) else ""
+                if name not in own_keys:
+                    waiting.append((name, entry.value))
+                if name.isalnum() and has_token(name):
+                    yield _Value(entry.key.start, entry.key.end, name, Secrecy.LIKELY)
+
+
+def _judge_scalar(document: Document, key: str, scalar: Scalar) -> Iterator[_Value]:
+    """Yield a value of one line whole, and a longer one line by line, since a change may leave most of it alone."""
+    lines = list(TEXT_OF_A_LINE.finditer(document.text, scalar.start, scalar.end))
+    for line in lines:
+        text = scalar.value if len(lines) == 1 else line[0]
+        yield _Value(line.start(), line.end(), text, judge_value(key, text))
+
+
+def _find_named_secrets(document: Document) -> list[tuple[int, int]]:
+    """Return the start and end of each value that stands below a key with the name of a secret."""
+    spans = []
+    hidden = set()
     # No recursion: a chain of aliases may be as long as the file.
-    waiting = [] if document.root is None else [(document.root, False), *((one, True) for one in more)]
+    waiting = [] if document.root is None else [(document.root, False)]
     while waiting:
         node, secret = waiting.pop()
         if secret:
@@ -91,8 +139,16 @@ def masked(document: Document, more: Iterable[Scalar] = ()) -> str:
             waiting += [(item, secret) for item in node.items]
         elif secret and not is_null(node):
             spans.append((node.start, node.end))
-    parts, at = [document.bom], 0
-    for start, end in sorted(spans):
-        parts += [document.text[at:start], MASK]
-        at = end
-    return redact("".join(parts) + document.text[at:])
+    return spans
+
+
+def _mask_spans(document: Document, spans: Iterable[tuple[int, int]]) -> str:
+    """Return the file's text with each line of the ``spans`` masked, and all else that redact() takes for a secret."""
+    parts = [document.bom]
+    position = 0
+    # Of spans that overlap, the outermost comes first.
+    for start, end in sorted(spans, key=lambda span: (span[0], -span[1])):
+        if start >= position:
+            parts += [document.text[position:start], TEXT_OF_A_LINE.sub(MASK, document.text[start:end])]
+            position = end
+    return redact("".join(parts) + document.text[position:])

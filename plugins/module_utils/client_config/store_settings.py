@@ -14,10 +14,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ..findings import Finding
+from ..masking import is_secret_name
 from ..printable import key_name
 from ..refusal import Refusal
 from .documents import Alias, DocumentNode, Mapping, Scalar, at, is_null, resolved
-from .redaction import is_secret_name
 from .values import text_read
 
 _TLS = ("ca_path", "client_cert", "client_key", "validate_certs")

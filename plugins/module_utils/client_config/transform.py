@@ -14,7 +14,7 @@ from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import how_to_list, listed_as
 from .blocks import Block, find_install, find_runtime
-from .differences import build_unified_diff
+from .differences import NO_FINAL_NEWLINE, find_changes, format_hunk, group_into_hunks
 from .documents import Document, Mapping, at, parse
 from .edits import edited
 from .logins import NewLogin, put_login
@@ -22,7 +22,8 @@ from .namespaces import namespace_of
 from .plans import Plan, unsafe
 from .proofs import proved
 from .reading import FILE_NAMES
-from .redaction import mask_change
+from .redaction import MaskedChange
+from .secrecy import Secrecy
 from .store_settings import is_unresolved
 from .values import mapping_of, text_of, texts_of
 from .versions import INSTALL_WITH_CLIENT, RUNTIME, shape_for
@@ -274,5 +275,21 @@ def _camel(key: str) -> str:
 
 
 def diff(name: str, before: Document, after: Document) -> str:
-    """The unified diff of a file, without secrets."""
-    return build_unified_diff(name, *mask_change(before, after))
+    """The unified diff of a file, without secrets. It compares the true lines, so a changed secret is a change too."""
+    old = (before.bom + before.text).splitlines(keepends=True)
+    new = (after.bom + after.text).splitlines(keepends=True)
+    hunks = group_into_hunks(find_changes(old, new), len(old))
+    if not hunks:
+        return ""
+
+    masked = MaskedChange(before, after)
+    shown_old = masked.show_before(Secrecy.POSSIBLE).splitlines(keepends=True)
+    shown_new = masked.show_after(Secrecy.POSSIBLE).splitlines(keepends=True)
+    lines = [f"--- {name} before\n", f"+++ {name} after\n"]
+    for hunk in hunks:
+        for line in format_hunk(hunk, shown_old, shown_new):
+            text = line.splitlines()[0]
+            lines.append(f"{text}\n")
+            if text == line and not line.startswith(" "):
+                lines.append(NO_FINAL_NEWLINE)
+    return "".join(lines)

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import glob
+from collections import Counter
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from typing import Any
@@ -135,16 +136,54 @@ def _rewritten(before: ServicePlan, now: ServicePlan) -> list:
     digests = before.digests if isinstance(before.digests, dict) else {}
     diffs = before.diffs if isinstance(before.diffs, dict) else {}
     same = [node for node, digest in now.digests.items() if digest == digests.get(node)]
-    return [node for node in same if not _is_same_diff(diffs.get(node), now.diffs.get(node), now.from_template)]
+    unproved = [node for node in same if not _has_same_planned_files(before, now, node)]
+    return [node for node in unproved if not _is_same_diff(diffs.get(node), now.diffs.get(node))]
 
 
-def _is_same_diff(saved: object, now: str | None, with_context: bool) -> bool:
-    """Up to 1.0.0, a saved diff showed the unchanged values that are masked now. Only a template can move a change."""
+def _has_same_planned_files(before: ServicePlan, now: ServicePlan, node: str) -> bool:
+    """Whether the hashes of both plans prove that the ``node`` gets the same files, however its diffs are masked."""
+    if node in now.corrected:  # The hash does not cover a file that is made anew.
+        return False
+    saved = before.own_digests.get(node) if isinstance(before.own_digests, dict) else None
+    return saved is not None and saved == now.own_digests.get(node)
+
+
+def _is_same_diff(saved: object, now: str | None) -> bool:
+    """Whether two diffs show the same change. A password may have changed, and each release masks other values."""
     if not (isinstance(saved, str) and now):
         return saved == now
-    lines, current = ([line for line in diff.splitlines() if with_context or line[:1] in "+-"] for diff in (saved, now))
-    patterns = ["*".join(map(glob.escape, line.split(MASK))) for line in current]
-    return len(lines) == len(patterns) and all(map(fnmatchcase, lines, patterns))
+    saved_lines = _list_visible_changes(saved)
+    current_lines = _list_visible_changes(now)
+    return len(saved_lines) == len(current_lines) and all(map(_may_be_same_line, saved_lines, current_lines))
+
+
+def _list_visible_changes(diff: str) -> list[str]:
+    """The removed and then the added lines of a ``diff``, without the changes that a mask hides.
+
+    Up to 1.1.0 a diff compared the masked texts. So it lacked those lines, and had one line for a secret of several.
+    """
+    lines = [line for line in diff.splitlines() if line[1:].strip() != MASK]
+    removed = [line[1:] for line in lines if line.startswith("-")]
+    added = [line[1:] for line in lines if line.startswith("+")]
+    in_both = Counter(removed) & Counter(added)
+    visible = []
+    for sign, texts in (("-", removed), ("+", added)):
+        to_skip = in_both.copy()
+        for text in texts:
+            if to_skip[text]:
+                to_skip[text] -= 1
+            else:
+                visible.append(sign + text)
+    return visible
+
+
+def _may_be_same_line(one: str, other: str) -> bool:
+    """Whether two lines are equal, or one has masks in the place of parts of the other."""
+
+    def stands_for(masked: str, line: str) -> bool:
+        return fnmatchcase(line, "*".join(map(glob.escape, masked.split(MASK))))
+
+    return one == other or stands_for(one, other) or stands_for(other, one)
 
 
 def _number(value: int | str) -> int:

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import difflib
 import gc
 import json
 import sys
@@ -14,8 +13,8 @@ from collections.abc import Callable
 
 import pytest
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import differences
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.documents import parse
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.patch import FileChange, build_patch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.redaction import MASK, mask
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.renaming import to_namespace
@@ -26,7 +25,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.tra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.sizes import CONFIG_LIMIT
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
-from hypothesis import given, strategies as st
 
 ABOUT = {"version": "0.905.0", "timelock": TimelockBlock(["https://tl-1:8421"], {"trust_store_path": "/trust.pem"})}
 USUAL = POSTGRES + LEADER
@@ -49,6 +47,9 @@ SHAPES: dict[str, Callable[[int], str]] = {
     "a chain of aliases": lambda n: USUAL + "a0: &a0 [x]\n" + each(n, "aM: &aM [*aN, *aN]\n") + f"token: *a{n}\n",
     "comments": lambda n: (USUAL + each(n, "    # below N\n")).replace("atlasdb:\n", "atlasdb:\n" + "  # above\n" * n),
     "secrets": lambda n: USUAL + each(n, "passwordN: hush\n"),
+    "a block scalar": lambda n: USUAL + "notes: |\n" + each(n, "  line N\n"),
+    "a secret of many lines": lambda n: USUAL + "privateKey: |\n" + each(n, "  lineN\n"),
+    "equal lines": lambda n: USUAL + "more:\n" + "  - 0\n" * n,
     "flow style": lambda n: USUAL + "more: {" + each(n, "keyN: [N], ") + "}\n",
     "JSON": lambda n: json.dumps({**yaml.safe_load(USUAL), **{f"key{one}": "text" for one in range(n)}}, indent=1),
     "JSON in one line": lambda n: json.dumps({**yaml.safe_load(USUAL), **{f"key{one}": one for one in range(n)}}),
@@ -62,7 +63,10 @@ def every_way(text: str) -> None:
     assert to_embedded(moved + "\n# since\n", None, Former(text), **ABOUT).changed_files == ["install"]
     assert to_namespace(moved, None, "shop", version=ABOUT["version"]).changed_files == ["install"]
     assert replace_servers(moved, None, ["https://tl-2:8421"]).changed_files == ["install"]
-    assert templated(before, text, moved.replace("0\n", "0 # tenth\n"), None, **ABOUT).changed_files == ["install"]
+    rendered = moved.replace("0\n", "0 # tenth\n")
+    assert templated(before, text, rendered, None, **ABOUT).changed_files == ["install"]
+    for old, new in ((text, moved), (moved, text), (text, rendered)):
+        assert build_patch([FileChange("install.yml", "the title", old.encode(), new.encode())])
 
 
 def lines_run(work: Callable[[str], None], text: str) -> int:
@@ -86,8 +90,7 @@ def lines_run(work: Callable[[str], None], text: str) -> int:
 
 
 @pytest.mark.parametrize("shape", SHAPES)
-def test_twenty_more_entries_are_the_same_work_on_every_way_however_many_there_are(shape, monkeypatch):
-    monkeypatch.setattr(differences, "_MAX_LINE_PAIRS", 100)
+def test_twenty_more_entries_are_the_same_work_on_every_way_however_many_there_are(shape):
     every_way(SHAPES[shape](20))  # Patterns are compiled at their first use.
     small, middle, large = (lines_run(every_way, SHAPES[shape](count)) for count in (10, 30, 50))
     assert large - middle < 1.02 * (middle - small)
@@ -138,32 +141,6 @@ def test_a_file_that_its_edit_would_bring_past_the_limit_is_refused_by_the_plan(
     assert read_config(text).problems == []
     with pytest.raises(Refusal, match=r"has 4194\d+ bytes, but a configuration may have at most 4 MiB"):
         to_timelock(text, **ABOUT)
-
-
-TEXTS = st.lists(st.sampled_from("abcdefghijklmnop"), max_size=30)
-
-
-@given(TEXTS, TEXTS)
-def test_the_diff_of_a_usual_file_is_the_one_that_a_kept_plan_has(old, new):
-    expected = difflib.unified_diff(old, new, "install before", "install after", lineterm="")
-    assert differences.build_unified_diff("install", "\n".join(old), "\n".join(new)).splitlines() == list(expected)
-
-
-@given(TEXTS, TEXTS)
-def test_the_diff_of_a_long_file_leads_from_the_one_text_to_the_other(old, new):
-    long = [str(number) for number in range(1001)]
-    old, new = long + old, long + new
-    patched, at = [], 0
-    for line in differences.build_unified_diff("install", "\n".join(old), "\n".join(new)).splitlines()[2:]:
-        if line.startswith("@@"):
-            start = int(line.split()[1][1:].split(",")[0]) - 1
-            patched, at = patched + old[at:start], start
-            continue
-        if line[0] != "+":
-            assert old[at] == line[1:]
-            at += 1
-        patched += [line[1:]] * (line[0] != "-")
-    assert patched + old[at:] == new
 
 
 def test_the_diff_of_a_long_file_shows_the_edit_and_nothing_else():

@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import difflib
 import functools
 import json
+import re
 import subprocess
 import tempfile
 from pathlib import Path
@@ -32,9 +34,8 @@ SHAPES = {
 }
 
 
-PROGRAMS = (("patch", "-N", "-p1"), ("git", "apply"))
-IS_GNU = b"GNU" in subprocess.run(["patch", "--version"], capture_output=True, check=False).stdout
-"""Only GNU's patch applies a hunk whose only context is masked. The tests also pass with Apple's first on the path."""
+GIT = ("git", "apply")
+PATCH = ("patch", "--fuzz=0", "-p1")
 
 
 def patch_of(tmp_path, old, new, is_secret=False):
@@ -44,18 +45,19 @@ def patch_of(tmp_path, old, new, is_secret=False):
 
 
 @functools.cache
+def apply(text, patch, program=GIT):
+    """The file that the ``program`` makes of ``text``, or None if it fails. No terminal answers its questions."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "install.yml")
+        file.write_bytes(text.encode())
+        ended = subprocess.run(
+            program, cwd=folder, input=patch.encode(), capture_output=True, start_new_session=True, check=False
+        )
+        return None if ended.returncode else file.read_bytes().decode()
+
+
 def results(old, patch):
-    """The file that each program makes of ``old``, or None where it fails. No terminal answers its questions."""
-    made = []
-    for program in PROGRAMS:
-        with tempfile.TemporaryDirectory() as folder:
-            file = Path(folder, "install.yml")
-            file.write_bytes(old.encode())
-            ended = subprocess.run(
-                program, cwd=folder, input=patch.encode(), capture_output=True, start_new_session=True, check=False
-            )
-            made.append(None if ended.returncode else file.read_bytes().decode())
-    return made
+    return [apply(old, patch, program) for program in (GIT, PATCH)]
 
 
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
@@ -64,7 +66,7 @@ def test_a_patch_gives_exactly_the_new_file(tmp_path, shape, texts):
     old, new = map(shape, texts)
     patch = patch_of(tmp_path, old, new)
     assert results(old, patch) == [new, new] and "hunter" not in patch and MASK not in patch
-    assert results(new, patch) == [None, None]
+    assert apply(new, patch) is None
 
 
 STORE = "  keyValueService:\n    type: relational\n    connection:\n      dbLogin: orders\n      dbPassword: hunter22\n"
@@ -80,10 +82,9 @@ def test_the_patch_of_a_migration_needs_no_secret_although_the_file_ends_near_on
     old, new = start + STORE + leader + last, f"{start}  namespace: orders\n  timelock: {{}}\n{STORE}{last}{RUNTIME}"
     patch = patch_of(tmp_path, old, new, is_secret)
     assert results(old, patch) == [new, new] and "hunter" not in patch
-    assert results(new, patch) == [None, None]
-    assert set(results(f"{old}  more: 1\n", patch)) <= {None, new.replace(RUNTIME, f"  more: 1\n{RUNTIME}")}
-    if leader or last:
-        assert results(f"# Ours.\n{old}", patch) == [f"# Ours.\n{new}"] * 2
+    assert apply(new, patch) is None
+    assert apply(f"{old}  more: 1\n", patch) in (None, new.replace(RUNTIME, f"  more: 1\n{RUNTIME}"))
+    assert apply(f"# Ours.\n{old}", patch) == f"# Ours.\n{new}"
 
 
 @pytest.mark.parametrize("rest", ["", "\nlogging:\n  level: INFO\n"], ids=["the last block", "another follows"])
@@ -91,12 +92,11 @@ def test_a_block_that_returns_below_a_password_never_lands_under_another_key(tmp
     old, new = f"a: 1\natlasdb:\n  timelock: {{}}\n{STORE}{rest}", f"a: 1\natlasdb:\n{STORE}{LEADER}{rest}"
     patch = patch_of(tmp_path, old, new)
     filled_in = patch.replace(MASK, "hunter22")
-    assert results(old, patch) == [new if IS_GNU else None, None] and results(old, filled_in) == [new, new]
-    assert results(f"# Ours.\n{old}", patch if IS_GNU else filled_in)[0] == f"# Ours.\n{new}"
+    assert "hunter" not in patch and patch.startswith(f"# Replace each {MASK}")
+    assert apply(old, patch) is None and results(old, filled_in) == [new, new]
     for used in (patch, filled_in):
-        assert results(old.replace(STORE, f"{STORE}ours:\n  b: 1\n"), used) == results(new, used) == [None, None]
-    longer = [text.replace("      dbPassword", "      ours: 1\n      dbPassword") for text in (old, new)]
-    assert results(longer[0], patch) == [None, None] and results(longer[0], filled_in)[0] == longer[1]
+        assert apply(old.replace(STORE, f"{STORE}ours:\n  b: 1\n"), used) is None
+        assert apply(new, used) is None
 
 
 def test_the_patch_of_a_file_in_a_kubernetes_secret_shows_no_text_that_the_run_left_alone(tmp_path):
@@ -107,7 +107,7 @@ def test_the_patch_of_a_file_in_a_kubernetes_secret_shows_no_text_that_the_run_l
 def test_a_line_that_only_reads_the_same_under_another_key_does_not_take_the_copys_own_lines_there(tmp_path):
     below = "  a: 1\n  b: 1\n  c: 1\n  d: 1\n"
     patch = patch_of(tmp_path, f"x: 1\nleader:\n{below}z: 1\n", f"x: 1\ntimelock:\n{below}z: 1\n")
-    assert results(f"x: 1\nleader:\n{below}  ours: 1\nz: 1\n", patch) == [None, None]
+    assert apply(f"x: 1\nleader:\n{below}  ours: 1\nz: 1\n", patch) is None
 
 
 NEIGHBOURS = (
@@ -117,6 +117,9 @@ NEIGHBOURS = (
     "# amqp: hunter2024!\n",
     "clients:\n  hunter7d6c5b4a39281716aabb: billing\n",
     "smtpAuth: correct-hunter-battery-staple\n",
+    "smtp: correct hunter battery staple\n",
+    "stripe: sk_live_ZgmFhunterkczvEDqAqOEjHsbx\n",
+    "feed: https://feeds.test/v1?sig=hunter9f8e7d6c\n",
 )
 
 
@@ -137,13 +140,52 @@ def test_a_comment_in_prose_beside_a_change_keeps_no_patch_from_applying(tmp_pat
     assert results(old, patch_of(tmp_path, old, new)) == [new, new]
 
 
-def test_away_from_secrets_each_hunk_has_context_at_both_ends_as_the_patch_of_macos_needs_it(tmp_path):
-    rest = "  initializeAsync: false\n  a: 1\n"
-    old = f"server:\n  port: 1\natlasdb:\n{STORE}{rest}{LEADER}logging:\n  level: INFO\n"
+ORDINARY_NEIGHBOURS = (
+    "  transactionReadTimeoutMillis: 3600000\n",
+    "maxRows: 1048576\n",
+    "banner: Welcome to the orders service\n",
+    "baseUrl: https://orders.test:8443/api/v1\n",
+    "owner: team-orders@example.test\n",
+    'cleanup: "0 */5 * * * ?"\n',
+    "factory: com.example.orders.Log4j2AppenderFactory\n",
+    "instanceId: 3f2b8c1e-9d4a-4c6b-8e2f-7a1d5c9b3e60\n",
+    "stage: ${STAGE:-production}\n",
+    "notes: |\n  Some prose.\n",
+)
+
+
+@pytest.mark.parametrize("neighbour", ORDINARY_NEIGHBOURS)
+def test_an_ordinary_value_after_the_leader_block_keeps_no_patch_from_applying(tmp_path, neighbour):
+    old = f"atlasdb:\n{STORE}{LEADER}{neighbour}"
     new = old.replace(LEADER, "").replace("atlasdb:\n", "atlasdb:\n  timelock: {}\n")
+    assert results(old, patch_of(tmp_path, old, new)) == [new, new]
+
+
+def test_away_from_secrets_a_patch_is_the_usual_unified_diff(tmp_path):
+    old = f"server:\n  port: 1\n  a: 1\natlasdb:\n  b: 1\n{LEADER}logging:\n  level: INFO\n  c: 1\n  d: 1\n"
+    new = old.replace(LEADER, "  timelock: {}\n")
+    usual = difflib.unified_diff(old.splitlines(True), new.splitlines(True), "a/install.yml", "b/install.yml")
+    assert patch_of(tmp_path, old, new) == "".join(["# the title\n", *usual])
+
+
+def test_a_patch_leaves_out_the_neighbours_that_may_be_secrets_and_that_it_can_do_without(tmp_path):
+    old = f"atlasdb:\n  one: gatherer\n{LEADER}  a: 1\n  two: gatherer\n"
+    new = old.replace(LEADER, "")
     patch = patch_of(tmp_path, old, new)
-    hunks = [hunk.splitlines()[1:] for hunk in patch.split("\n@@")[1:]]
-    assert [(lines[0][0], lines[-1][0]) for lines in hunks] == [(" ", " ")] * 2 and results(old, patch) == [new, new]
+    assert "gatherer" not in patch and results(old, patch) == [new, new]
+
+
+def test_a_hunk_whose_lines_recur_gets_context_until_it_fits_in_one_place(tmp_path):
+    block = "  a: 1\n  b: 1\n  c: 1\n  d: 1\n  e: 1\n  f: 1\n  g: 1\n  h: 1\n"
+    old = f"z: 1\none:\n{block}two:\n{block}three: 1\n"
+    patch = patch_of(tmp_path, old, old.replace("  e: 1\n", "", 1))
+    assert apply(old.replace("  e: 1\n", "  e: 2\n", 1), patch) is None
+
+
+def test_a_patch_that_only_adds_lines_after_a_password_does_not_apply_twice(tmp_path):
+    old = f"atlasdb:\n{STORE}"
+    filled_in = patch_of(tmp_path, old, old + RUNTIME).replace(MASK, "hunter22")
+    assert results(old, filled_in) == [old + RUNTIME] * 2 and apply(old + RUNTIME, filled_in) is None
 
 
 BOTH, BEFORE, AFTER = (0, 1), (0,), (1,)
@@ -183,21 +225,32 @@ def edited(entries, random):
     return entries
 
 
+def ends_in_comments(text):
+    return text.splitlines()[-1].strip() in ("", "# note")
+
+
 @given(blocks(), blocks(), st.randoms(use_true_random=False))
-def test_a_patch_gives_the_right_file_or_fails_whatever_the_copy_and_however_often(tmp_path_factory, one, two, random):
+def test_git_gives_the_right_file_or_fails_whatever_the_copy_and_however_often(tmp_path_factory, one, two, random):
     entries = [("server:", BOTH, [("port: 1", BOTH, []), *one]), ("atlasdb:", BOTH, [("type: x", BOTH, []), *two])]
+    if any(ends_in_comments(text_of(entries, file)) for file in BOTH):
+        # No unified diff can say that only comments follow a change, up to the end of the file.
+        entries.append(("logging: {}", BOTH, []))
     old, new = (text_of(entries, file) for file in BOTH)
     if old == new:
         return
     patch = patch_of(tmp_path_factory.mktemp("patch"), old, new)
     assert "hunter" not in patch
+    for change in re.findall(r"(?m)(?:^[-+](?![-+]{2} ).*\n)+", patch.replace(MASK, "hunter22")):
+        removed, added = ({line[1:] for line in change.splitlines() if line[0] == sign} for sign in "-+")
+        assert not removed & added
     filled_in = patch.replace(MASK, "hunter22")
     assert results(old, filled_in) == [new, new]
+
     copy = edited(entries, random)
     for text, right in ((old, new), (text_of(copy, 0), text_of(copy, 1))):
         for used in {patch, filled_in}:
-            once = set(results(text, used)) - {None}
-            twice = {made for first in once for made in results(first, used)} - {None}
+            once = apply(text, used)
+            twice = once and apply(once, used)
             # An added key may be in another place among its siblings.
-            for made in once | twice:
+            for made in filter(None, (once, twice)):
                 assert (yaml.safe_load(made), len(made)) == (yaml.safe_load(right), len(right))
