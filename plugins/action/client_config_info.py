@@ -252,7 +252,7 @@ class ActionModule(Rendering, NodeAction):
                 unrendered = [refusal.as_data()]
 
         rendered = rendering.get("text")
-        look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
+        look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to", "new_list")}, rendered)
         look["content"]["rendering"] = rendering
         look["problems"] = [*unrendered, *look["problems"]]
         return look, rendered

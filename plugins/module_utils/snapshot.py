@@ -479,7 +479,7 @@ class PlannedConfigChange(TypedDict, total=False):
     diff: str  # A unified diff, without secrets.
     changed: bool  # Whether there is a difference.
     files: list[str]  # Only in ``planned``: which of ``install`` and ``runtime`` differ.
-    problems: list[FindingData]  # Only in ``anew``: they count if the node has not come to serve. [0.3.0]
+    problems: list[FindingData]  # They count only if a run would make this change. [0.3.0]
 
 
 class LoginTestSession(TypedDict):

@@ -250,6 +250,11 @@ planned:
       description: Which files differ, V(install) and V(runtime).
       type: list
       elements: str
+    problems:
+      description: A refusal for each Java option of the service that would undo the edit, or that of O(new_list).
+      type: list
+      elements: dict
+      version_added: 1.2.0
 probe:
   description: What M(atlasdb.timelock.node_info) returned, without the content of files.
   returned: success

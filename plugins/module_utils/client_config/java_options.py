@@ -22,18 +22,24 @@ from .known_keys import HARMLESS_KEYS_VARIABLE, INSTALL_KEYS, ConfigKeyFinding
 from .namespaces import OVERRIDE
 from .store_settings import Replaced
 
+EMBEDDED_BLOCKS = ("leader", "timestamp", "lock")
+"""The blocks for embedded timestamps, which a migration removes."""
+MOVE_OPTION_ADVICE = (
+    "Move the setting from the option into the node's configuration file, and restart the node without the option."
+)
+
 _UNESCAPED_DOT = re.compile(r"(?<!\\)\.")
 _LIST_INDEX = re.compile(r"\[[0-9]+\]\Z")
 _APPLIED_KEYS = ("keyValueService", "namespace")
 """The top-level AtlasDB keys whose values the collection reads, so that Java options are applied to them."""
-_PROTECTED_KEYS = ("leader", "lock", "timelock", "timelockRuntime", "timestamp", OVERRIDE, *INSTALL_KEYS.refused)
+_PROTECTED_KEYS = (*EMBEDDED_BLOCKS, "timelock", "timelockRuntime", OVERRIDE, *INSTALL_KEYS.refused)
 """The blocks that no Java option may set: their mere presence matters, or a migration removes or writes them."""
 
 
 def apply_java_options(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
     """Return the configuration ``block`` with the Java options ``names`` applied. ``pointer`` is its JSON pointer."""
     for name in names:
-        keys = _find_option_path_in_block(name, pointer)
+        keys = find_option_path_in_block(name, pointer)
         if keys and keys[0] in _APPLIED_KEYS:
             block = _mark_value_set_by_option(block, keys, name)
     return block
@@ -47,21 +53,29 @@ def check_java_options(names: Iterable[str], pointers: Iterable[str], store: str
     ``pointers`` are those of AtlasDB's blocks in the same file; ``store`` is the type of the key-value service.
     """
     for name in names:
+        block = _find_overridden_key(name, pointers)
         redirect = next((option for option in REDIRECTING_OPTIONS if name.startswith(option)), None)
         if redirect and (store == "relational" or not redirect.startswith("hikaricp")):
             yield _build_option_refusal(
                 name, "may redirect the service's connections", (REDIRECTING_OPTIONS[redirect],)
             )
-        elif not redirect and _overrides_protected_config(name, pointers):
+        elif block in EMBEDDED_BLOCKS:
+            # To declare it harmless would only lead to the next refusal.
+            found = f"The Java option {name} sets the {block} block, and would bring it back after a migration."
+            yield ConfigKeyFinding(name, Finding("config-invalid", found, MOVE_OPTION_ADVICE))
+        elif not redirect and _overrides_protected_config(name, block):
             yield _build_option_refusal(name, "overrides the AtlasDB settings in the configuration file", ())
 
 
-def _overrides_protected_config(name: str, pointers: Iterable[str]) -> bool:
-    inner_keys = next(
-        (keys for keys in (_find_option_path_in_block(name, pointer) for pointer in pointers) if keys), None
-    )
-    if inner_keys:
-        return inner_keys[0] in _PROTECTED_KEYS
+def _find_overridden_key(name: str, pointers: Iterable[str]) -> str | None:
+    """Return the key of an AtlasDB block below which the option ``name`` sets a value, if there is one."""
+    paths = (find_option_path_in_block(name, pointer) for pointer in pointers)
+    return next((keys[0] for keys in paths if keys), None)
+
+
+def _overrides_protected_config(name: str, key: str | None) -> bool:
+    if key is not None:
+        return key in _PROTECTED_KEYS
     # Either key turns its parent into an AtlasDB block.
     return bool({"keyValueService", "timelockRuntime"} & set(_split_option_name(name)))
 
@@ -81,7 +95,7 @@ def _split_option_name(name: str) -> list[str]:
     return [_LIST_INDEX.sub("", part.strip().replace("\\.", ".")) for part in _UNESCAPED_DOT.split(name)]
 
 
-def _find_option_path_in_block(name: str, pointer: str) -> list[str]:
+def find_option_path_in_block(name: str, pointer: str) -> list[str]:
     """Return the keys that a Java option names inside the block at ``pointer``; empty if it points elsewhere.
 
     A prefix other than ``dw`` may have several parts, or none.

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import shlex
 from dataclasses import asdict
@@ -33,6 +34,7 @@ from .server_list import replace_servers
 from .store_settings import NAMESPACE, given_of, with_placeholders
 from .templated import templated, without_comments
 from .transform import SSL_OPTIONS, TimelockBlock, Transformed, tls_problems, to_timelock
+from .undone_edits import InstallFile, find_undone_edits
 
 _FROM_ENVIRONMENT = ("hosts", "port", "database", "user", "password", "service_user")
 """The options of ``kvs`` that a workload's variables may give, in the place of the operator."""
@@ -206,6 +208,19 @@ class NodeConfig:
             return to_embedded(self.install, self.runtime, self.former, names=self.names, **self._about())
         return self._for_timelock(self.install, self.runtime)
 
+    def list_undone_edits(self, planned: Transformed) -> list[FindingData]:
+        """Return a refusal for each Java option that would undo the ``planned`` edit, even a harmless one."""
+        if not self._java_options:
+            return []
+
+        def read_alone(install: str, runtime: str | None) -> InstallFile:
+            about = {"version": self.version or None, **self._where(), **self._word_of_operator()}
+            return InstallFile(install, read_config(install, runtime, **about))
+
+        before = read_alone(self.install, self.runtime)
+        after = read_alone(planned.install_text, planned.runtime_text)
+        return [finding.as_data() for finding in find_undone_edits(self._java_options, before, after)]
+
     @property
     def can_be_made_anew(self) -> bool:
         """Whether the file is one that a run made for TimeLock, and its source is kept."""
@@ -313,11 +328,15 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             planned = node.transformed(embedded=reverse, namespace=namespace)
             files = planned.changed_files
             look["planned"] = {"diff": planned.diff_redacted, "changed": bool(files), "files": files}
+            look["planned"]["problems"] = node.list_undone_edits(planned)
             if reverse:
                 embedded = node.read(planned)
                 look["config"].update(node.describe_election(embedded, planned))
                 look["config"]["quorum"] = embedded.quorum
                 look["config"]["leaders_back"] = embedded.leader_count if embedded.mode == LEADER else None
+        if options.get("new_list") and options["timelock"] and not config.problems and probe["java_options"]:
+            with contextlib.suppress(Refusal):  # The staging says why there is no new list.
+                look["planned"]["problems"] = node.list_undone_edits(node.transformed(new_list=True))
         look["config"]["own_digest"] = None if config.problems else node.own_digest(planned)
         if options["timelock"] and not config.problems and not leaving and node.can_be_made_anew:
             look["anew"] = _anew(node, probe)
@@ -371,7 +390,8 @@ def _anew(node: NodeConfig, probe: NodeInfo) -> PlannedConfigChange:
         new = node.anew()
     except Refusal as refusal:
         return {"diff": "", "changed": False, "problems": [refusal.as_data()]}
-    return {"diff": new.diff_redacted, "changed": bool(new.changed_files), "problems": _of_tls_files(probe)}
+    problems = [*_of_tls_files(probe), *node.list_undone_edits(new)]
+    return {"diff": new.diff_redacted, "changed": bool(new.changed_files), "problems": problems}
 
 
 def _of_tls_files(probe: NodeInfo) -> list[FindingData]:

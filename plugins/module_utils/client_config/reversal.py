@@ -13,11 +13,12 @@ from ..sizes import CONFIG_LIMIT
 from .blocks import Block, find_install, find_runtime
 from .documents import DEEPEST, DocumentNode, Mapping, Scalar, Sequence, at, is_null, parse, resolved
 from .edits import Unquoted
+from .java_options import EMBEDDED_BLOCKS
 from .logins import NewLogin, login_in, login_of, put_login, put_password_back
 from .plans import Plan, unsafe
 from .proofs import carried_out
 from .reading import EMBEDDED, FILE_NAMES, LEADER, TIMELOCK, read_config
-from .transform import EMBEDDED_BLOCKS, TimelockBlock, Transformed, to_timelock
+from .transform import TimelockBlock, Transformed, to_timelock
 from .values import is_typed, mapping_of
 from .versions import RUNTIME_ALONE_SWITCHES, parse_version
 

@@ -17,6 +17,7 @@ from .blocks import Block, find_install, find_runtime
 from .differences import NO_FINAL_NEWLINE, find_changes, format_hunk, group_into_hunks
 from .documents import Document, Mapping, at, parse
 from .edits import edited
+from .java_options import EMBEDDED_BLOCKS
 from .logins import NewLogin, put_login
 from .namespaces import namespace_of
 from .plans import Plan, unsafe
@@ -38,7 +39,6 @@ SSL_OPTIONS = {
 }
 _STORE_TYPES = ("JKS", "PEM", "PKCS12", "PUPPET")
 
-EMBEDDED_BLOCKS = ("leader", "timestamp", "lock")
 _BASE_URL = re.compile(r"https?://[^\s/?#@]+(?:/[^\s?#]*[^\s?#/])?\Z")
 
 

@@ -32,7 +32,11 @@ from .action_plan import (
 )
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.closed_store import may_be_closed_on_request
-from .checks.configuration_checks import is_on_another_timelock, list_used_and_wanted_servers
+from .checks.configuration_checks import (
+    check_java_options_keep_edits,
+    is_on_another_timelock,
+    list_used_and_wanted_servers,
+)
 from .checks.election_checks import find_split_election
 from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
@@ -77,6 +81,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     present, course = plan_actions_for_shared_configs(service, procedure.plan_actions)
     checks = (check_workloads, check_shared_config_mounts, check_pods_match_templates, *procedure.CHECKS)
     findings = [finding for check in checks for finding in check(present, course)]
+    findings += check_java_options_keep_edits(present, course)
     findings += check_nodes_would_start(present, course)
     if not any(finding.code in _FALLEN_BOUND_CODES for finding in findings if finding.is_refusal):
         findings += refuse_start_on_older_store(service)

@@ -81,6 +81,23 @@ _SERVICE_MIXUP_ADVICE = (
 )
 
 
+def check_java_options_keep_edits(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse the nodes that the run would give a new file, if their Java options would undo that edit.
+
+    A rehearsal refuses what its migration would. A run that only starts nodes on their own files is never refused.
+    """
+    request = service.request
+    finishes_rehearsal = request.rehearsal and service.record.has_unfinished_run
+    if request.puts_back or request.starts_only or finishes_rehearsal or action_plan.only_back:
+        return []
+    return [
+        node.refusal(Finding.from_data(problem))
+        for node in service.readable_nodes
+        if node.name in action_plan.stop and node.name not in action_plan.left_out
+        for problem in (node.facts.get("planned") or {}).get("problems", [])
+    ]
+
+
 def note_harmless_config_keys(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
     """Return notes on suspicious configuration keys that are accepted, as they change neither store nor namespace.
 

@@ -57,6 +57,41 @@ def test_a_plan_is_stale_when_the_service_or_its_store_has_changed(nodes, store,
     assert planned["refused"] and code == "plan-stale" and value in found
 
 
+def with_diff(diff, own_digest=None):
+    nodes = fleets.three(config={"own_digest": own_digest})
+    for node in nodes:
+        node["look"]["planned"] = {"diff": diff, "changed": True}
+    return nodes
+
+
+def is_stale(saved_nodes, nodes):
+    saved = json.loads(json.dumps(plan(saved_nodes)))
+    return "plan-stale" in fleets.codes(fleets.orders(nodes, kept=saved))
+
+
+def test_a_plan_for_the_same_files_holds_whatever_its_release_has_left_out_of_the_diff():
+    saved = with_diff("+  timelock: {}\n", "the same")
+    diff = "-required: true\n+required: false\n+  timelock: {}\n"
+    assert not is_stale(saved, with_diff(diff, "the same"))
+    assert is_stale(saved, with_diff(diff, "another"))
+
+
+@pytest.mark.parametrize(
+    ("saved", "now"),
+    [
+        ("-dbLogin: a\n+dbLogin: b\n", "-dbLogin: a\n-dbPassword: ********\n+dbLogin: b\n+dbPassword: ********\n"),
+        ("-  password: ********\n", "-  password: ********\n-    ********\n"),
+        (" a: 1\n+b: 2\n", "-a: 1\n\\ No newline at end of file\n+a: 1\n+b: 2\n"),
+        ('-{"a": "word"}\n+{"a": "word", "b": 2}\n', '-{"a": ********}\n+{"a": ********, "b": 2}\n'),
+        ('-{"a": ********}\n+{"a": ********, "b": 2}\n', '-{"a": true}\n+{"a": true, "b": 2}\n'),
+    ],
+    ids=["a changed password", "a secret of two lines", "no final newline", "masked since", "masked then"],
+)
+def test_without_equal_hashes_a_plan_holds_if_its_diff_differs_only_by_what_was_masked(saved, now):
+    assert not is_stale(with_diff(saved), with_diff(now))
+    assert is_stale(with_diff(saved), with_diff(now + "+c: 3\n"))
+
+
 def test_a_job_slice_that_splits_a_service_is_told_which_nodes_it_lacks():
     stale, split = refusals(plan([fleets.node(1), fleets.node(3)], kept=kept()))
     assert (stale[0], split[0]) == ("plan-stale", "inventory-service-split")
