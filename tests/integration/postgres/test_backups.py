@@ -55,7 +55,7 @@ def call(database, login: str, tool: str, *options: str, dumped: bytes = b"") ->
          "-p", str(database.server.port), "-U", login, "-d", database.name, *options],
         env={**os.environ, "PGPASSWORD": database.password}, input=dumped, capture_output=True, check=False,
     )  # fmt: skip
-    assert (done.returncode, done.stderr.decode()) == (0, "")
+    assert (done.returncode, done.stderr.decode()) == (0, ""), done.stderr.decode()
     return done.stdout
 
 
@@ -161,3 +161,30 @@ def test_no_service_gets_the_record_of_another_owners_service(database, opened):
 def test_the_statements_for_a_subscriber_keep_its_backups_working(database):
     database.run_as_superuser(*MAKE, READ_PUBLIC)
     call(database, "nightly", "pg_dump")
+
+
+@pytest.mark.parametrize(
+    ("dump_options", "dropped"),
+    [([], "DROP SCHEMA IF EXISTS atlasdb_timelock CASCADE;"), (["--exclude-schema=atlasdb_timelock"], "")],
+    ids=["the record's schema is dropped too", "the dump leaves the record out"],
+)
+def test_a_restore_into_a_dropped_schema_works_with_either_change_that_the_manual_names(
+    database, opened, dump_options, dropped
+):
+    def load(statements: str, dumped: bytes) -> None:
+        emptied = f"SET client_min_messages = error; {statements} DROP SCHEMA public CASCADE; CREATE SCHEMA public;"
+        options = ("--single-transaction", "--set=ON_ERROR_STOP=1", "--file=-")
+        call(database, "chief", "psql", *options, dumped=emptied.encode() + dumped)
+
+    manual = (ROOT / "docs/privileges.md").read_text(encoding="utf-8")
+    assert all(words in manual for words in (dropped, *dump_options))
+    store = opened({**database.kvs, "user": "chief"})
+    guard = lock(store)
+    bound = store.read().bound
+    with pytest.raises(AssertionError, match='schema "atlasdb_timelock" already exists'):
+        load("", call(database, "chief", "pg_dump"))
+
+    load(dropped, call(database, "chief", "pg_dump", *dump_options))
+    restored = opened({**database.kvs, "user": "chief"})
+    assert restored.read().bound == bound
+    assert restored.record().epoch == guard.epoch

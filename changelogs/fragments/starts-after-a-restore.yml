@@ -1,0 +1,26 @@
+---
+bugfixes:
+  - >-
+    status - after a restore of an embedded service's tables beside the handover record, as by ``pg_restore --clean``,
+    the status could print the command that starts a node, and that start repeated timestamps. It now fails with
+    ``bound-below-record`` and prints the repair ``raise``. If you started a node after such a restore without that
+    repair, follow 'Timestamps went back' in the runbook.
+  - >-
+    repair - the held file of ``raise`` had the checklist of a migration, and a release by that list repeated
+    timestamps. It now offers no release. If you released a node by hand after a ``raise`` that did not finish, follow
+    'Timestamps went back' in the runbook.
+  - >-
+    status, plan - no message offers a start by hand that the gate would refuse, as beside an unknown client, or beside
+    a lost node that no run has seen. The message says what is in the way.
+  - >-
+    status - a migrated store without a record, beside files for TimeLock, passed as sound although the nodes had seen
+    a later rollback. The status now asks for the repair ``invalidate``.
+minor_changes:
+  - >-
+    status, plan - a database that was restored or moved since the last run counts against the start of an embedded
+    node, until a node serves on it, the repair ``raise`` has run, or ``timelock_accept_identity`` gives a reason.
+  - >-
+    status, plan - a note says so if the store is open, although the last run left it closed.
+  - >-
+    handover record - the new fields ``seen_bound`` and ``left_closed`` say what a run has left in the store. Earlier
+    releases still read the record.
