@@ -91,7 +91,8 @@ argument_specs:
         default: []
         description: Keys of the service's AtlasDB configuration that the plan refuses because it does not know them.
           Name a key here if it changes neither the store nor the namespace. Spell it as the refusal does, such as
-          V(keyValueService.connection.testQuery). Plan and report list these keys.
+          V(keyValueService.connection.testQuery). Plan and report list these keys. The name of a Java option counts
+          too, but the plan still refuses one that would undo the run's edit of the file.
       atlasdb_kvs_new_login:
         type: dict
         default: {}

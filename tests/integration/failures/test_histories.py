@@ -185,7 +185,9 @@ def test_the_last_run_leaves_a_patch_for_each_node_whose_file_has_changed(
         file = tmp_path / "install.yml"
         file.write_bytes(before[host.name])
         if host.name in patches:
-            subprocess.run(["patch", "--force", file, patches[host.name]], check=True)
+            # The leader block returns below the password, which the manual has the operator write in.
+            filled_in = patches[host.name].read_text().replace("********", "of-the-simulator")
+            subprocess.run(["patch", "--force", "--fuzz=0", file], input=filled_in, text=True, check=True)
         assert file.read_bytes() == host.content
 
 

@@ -156,7 +156,7 @@ def test_a_release_is_held_against_helm_and_its_autoscaler_and_its_chart_takes_t
         assert "config-drifted" in services.play("status.yml").output
 
         (patch,) = services.reports.glob("*.patch")
-        subprocess.run(["patch", chart / INSTALL, patch], check=True)
+        subprocess.run(["patch", "--fuzz=0", chart / INSTALL, patch], check=True)
         upgrade()
 
         assert workload.configuration() == migrated

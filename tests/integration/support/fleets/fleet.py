@@ -297,7 +297,7 @@ class Fleet:
             with tempfile.TemporaryDirectory() as folder:
                 for name, content in before[node].items():
                     Path(folder, name).write_bytes(content)
-                subprocess.run(["patch", "--force", "-p1", "-d", folder], input=patch.read_bytes(), check=True)
+                subprocess.run(["git", "apply"], cwd=folder, input=patch.read_bytes(), check=True)
                 assert {path.name: path.read_bytes() for path in Path(folder).iterdir()} == now[node]
 
     def write(self, change: Callable[[dict], object] = lambda everything: None) -> None:
