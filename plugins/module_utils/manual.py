@@ -23,6 +23,7 @@ PAGES = {
     "An immutable configuration": "kubernetes.md",
     "Another namespace on TimeLock": "runbook.md",
     "Back to embedded timestamps": "runbook.md",
+    "Cassandra": "privileges.md",
     "Change the leader blocks": "runbook.md",
     "Files for TimeLock, and an active store": "runbook.md",
     "Kubernetes": "privileges.md",

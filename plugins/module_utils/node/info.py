@@ -227,11 +227,16 @@ def _require_commands(service: Service) -> None:
         ("stop_command", service.stop_command),
     ):
         # Commands run in the root folder, so a relative path starts there.
-        if not shutil.which(os.path.join("/", program) if "/" in program else program):
-            # A command for a shell may begin with PASSWORD=secret.
-            name = program.partition("=")[0]
-            do = f"Correct atlasdb_{option}. If it needs a shell, write it as /bin/sh -c 'COMMAND'."
-            raise Refusal("probe-blind", f"The program {name} is missing on this node, or is not executable.", do)
+        path = os.path.join("/", program) if "/" in program else program
+        if shutil.which(path):
+            continue
+        # A command for a shell may begin with PASSWORD=secret.
+        name = program.partition("=")[0]
+        if shutil.which(path, mode=os.F_OK):
+            do = "Make it executable for Ansible's user."
+            raise Refusal("probe-blind", f"The program {name} of atlasdb_{option} is not executable.", do)
+        do = f"Correct atlasdb_{option}. If it needs a shell, write it as /bin/sh -c 'COMMAND'."
+        raise Refusal("probe-blind", f"The program {name} is missing on this node.", do)
 
 
 def _holds(node: LocalNode, marker: HoldMarker, seen: Look) -> bool:

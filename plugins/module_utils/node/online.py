@@ -64,6 +64,9 @@ _UNRUNNABLE_STATUSES = (None, 126, 127)
 _WHO_CHANGED_IT = "Find what changed the file, usually configuration management, and pause it."
 _SEE_LOG = "Fix the error in the node's log, on the node or in the inventory."
 _CHECK_COMMAND = "Fix the error in the node's log. If the log shows no start, correct atlasdb_start_command."
+# These take the place of the two above if the log has no error to fix.
+_NOTHING_LOGGED = "Find out on the node why it does not serve."
+_NOTHING_LOGGED_BY_COMMAND = "Check atlasdb_start_command. If it is right, find out on the node why it does not serve."
 _MAY_BE_SLOW = f"{_SEE_LOG} If the service only starts slowly, raise atlasdb_start_timeout."
 _SLOW_TO_END = (
     "The process was told to stop. Check in its log why that takes so long, or end it with kill PID. After that, the"
@@ -658,6 +661,8 @@ class Starting:
             found.append(f"Start command: {outcome or 'still running'}.")
         found.append(told.evidence)
 
+        if told.lacks_cause:
+            do = do.replace(_SEE_LOG, _NOTHING_LOGGED).replace(_CHECK_COMMAND, _NOTHING_LOGGED_BY_COMMAND)
         do = kinds.ADVICE_BY_KIND.get(cause.kind, do)
         if command and cause.kind not in kinds.NODE_LOCAL_KINDS:
             do += launch.describe_supplied(command.launch)

@@ -27,14 +27,17 @@ def require_readable_plan_file(path: str) -> None:
         raise Refusal("plan-stale", f"The file {path} cannot be read: {error.strerror}.", advice) from None
 
 
+_NO_PLAN_ADVICE = "Set timelock_plan_file to a file that the playbook plan has written."
+
+
 def parse_plan(text: str, name: str) -> SavedPlan:
     """Parse the JSON ``text`` of the plan file ``name``. Raises Refusal ``plan-stale`` if it contains no plan."""
     try:
         plan = json.loads(text.lstrip("\ufeff"))
     except (ValueError, RecursionError) as error:
-        raise Refusal("plan-stale", f"{name} is not JSON: {error}.") from None
+        raise Refusal("plan-stale", f"{name} is not JSON: {error}.", _NO_PLAN_ADVICE) from None
     if not isinstance(plan, dict):
-        raise Refusal("plan-stale", f"{name} contains no plan.")
+        raise Refusal("plan-stale", f"{name} contains no plan.", _NO_PLAN_ADVICE)
     return plan
 
 

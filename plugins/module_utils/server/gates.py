@@ -57,10 +57,13 @@ def package(found: dict, checksum: str, version: str) -> None:
         raise Refusal(
             "server-package",
             f"The package has the checksum {found['checksum']}, but timelock_server_checksum is {checksum}.",
+            "Get the package again from its supplier. If it is the right one, correct timelock_server_checksum.",
         )
     if version and found["version"] and found["version"] != version:
         raise Refusal(
-            "server-package", f"The package has version {found['version']}, but timelock_server_version is {version}."
+            "server-package",
+            f"The package has version {found['version']}, but timelock_server_version is {version}.",
+            "Correct timelock_server_version, or name that version's package in timelock_server_distribution.",
         )
 
 

@@ -108,6 +108,7 @@ def test_a_failed_start_quotes_no_older_line_whatever_became_of_the_log(make, sc
     result = failing(host, script, log)
     assert result["found"].startswith("its start command ended with exit status 3; no cause in the log. orders does")
     assert "Nothing new was logged" in result["found"] and "yester" not in result["found"]
+    assert result["do"].startswith("Check atlasdb_start_command.") and "Fix the error" not in result["do"]
     assert "Nothing new was logged" in done(host.info(log_path=str(log.parent)))["cause"]["evidence"]
 
 

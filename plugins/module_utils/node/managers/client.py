@@ -42,8 +42,11 @@ class ManagerCli:
         except TimeoutError as error:
             do = f"Check on the node why {self._name} does not answer."
             raise Refusal("probe-blind", f"{self._name} did not answer within {_TIMEOUT_SECONDS} s.", do) from error
+        except PermissionError as error:
+            found = f"The program {os.path.basename(self._command[0])} is not executable."
+            raise Refusal("probe-blind", found, "Make it executable for Ansible's user.") from error
         except OSError as error:
-            found = f"The program {os.path.basename(self._command[0])} is missing on this node, or is not executable."
+            found = f"The program {os.path.basename(self._command[0])} is missing on this node, or cannot be run."
             do = "Correct atlasdb_service_manager, or name the program in atlasdb_manager_command."
             raise Refusal("probe-blind", found, do) from error
 

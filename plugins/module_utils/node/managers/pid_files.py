@@ -29,7 +29,8 @@ def state_of(paths: list[str], folder: str, processes: Processes, remembered: Pr
             words.append(f"no file {path}")
             continue
         except OSError as error:
-            do = "Correct atlasdb_pid_file, or run the task with become, as root."
+            is_denied = isinstance(error, PermissionError)
+            do = "Run the task with become, as root." if is_denied else "Correct atlasdb_pid_file."
             raise Refusal("probe-blind", f"{path} cannot be read: {error.strerror}.", do) from error
         process = processes.get(int(text)) if text.isdigit() else None
         if process is None:

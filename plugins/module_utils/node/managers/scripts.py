@@ -32,7 +32,7 @@ class SysVInitManager(Manager):
 
     def state(self, remembered: ProcessSnapshot | None) -> State:
         if not (os.path.isfile(self._script) and os.access(self._script, os.X_OK)):
-            raise _refuse_unrunnable_script(self._script, "correct atlasdb_service_manager or atlasdb_service_unit")
+            raise _refuse_unrunnable_script(self._script, "Correct atlasdb_service_manager or atlasdb_service_unit.")
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
 
@@ -57,7 +57,7 @@ class SlsManager(Manager):
     def state(self, remembered: ProcessSnapshot | None) -> State:
         if not os.access(self._script, os.X_OK):
             raise _refuse_unrunnable_script(
-                self._script, f"set atlasdb_service_unit to the folder that has {SLS_SCRIPT}"
+                self._script, f"Set atlasdb_service_unit to the folder that has {SLS_SCRIPT}."
             )
         run_folder = glob.escape(os.path.join(self.folder, "var", "run"))
         paths = [self._pid_file] if self._pid_file else sorted(glob.glob(os.path.join(run_folder, "*.pid")))
@@ -65,5 +65,6 @@ class SlsManager(Manager):
 
 
 def _refuse_unrunnable_script(script: str, if_missing: str) -> Refusal:
-    do = f"If it is missing, {if_missing}. Otherwise make it executable."
-    return Refusal("probe-blind", f"{script} is missing, or cannot be executed.", do)
+    if os.path.isfile(script):
+        return Refusal("probe-blind", f"{script} cannot be executed.", "Make it executable for Ansible's user.")
+    return Refusal("probe-blind", f"{script} is missing, or in a folder that Ansible's user cannot enter.", if_missing)

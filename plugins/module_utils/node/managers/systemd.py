@@ -319,7 +319,9 @@ class Systemd(Manager):
         disk.write(self._override, b"[Unit]\n", disk.Ownership(0o644, self._uid, self._gid))
         self._call("daemon-reload")
         if self._drop_in in _listed(self._show(), "DropInPaths"):
-            raise Refusal("config-not-writable", f"This systemd does not let {self._override} override its drop-in.")
+            found = f"This systemd does not let {self._override} override its drop-in."
+            do = f"Make systemd read that file. To see what it reads now, run: systemctl cat {shlex.quote(self._unit)}"
+            raise Refusal("config-not-writable", found, do)
 
     def _discard_override(self) -> None:
         if os.path.lexists(self._override):

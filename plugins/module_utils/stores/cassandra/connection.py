@@ -117,6 +117,8 @@ _PAUSE_SECONDS = 0.3
 _OTHER_NAME = "certificate is not valid for"
 """Python's error text for a trusted certificate that belongs to another host."""
 _UNKNOWN_ISSUER = re.compile("issuer certificate|self.signed certificate")
+_GRANT_ADVICE = "Grant the login that right. For all that it needs, see 'Cassandra' in the manual."
+_LOGIN_ADVICE = "Correct user and password, in the service's configuration or in atlasdb_kvs_overrides."
 _NOT_YET_KNOWN = re.compile("(?i)unconfigured|(keyspace|table) \\S+ does(n't| not) exist|non existing keyspace")
 """What a node says of a keyspace or table that another node has just made."""
 _NO_REPLICA = re.compile("Cannot achieve consistency level|Operation timed out - received only")
@@ -364,7 +366,8 @@ class CassandraConnection:
         if _lacks_logins(error):
             return self._refuse_for_logins(reason)
         if isinstance(error, (Unauthorized, AuthenticationFailed)):
-            return Refusal("kvs-denied", f"{self.where} denied {self.user or 'an unnamed user'} a request: {reason}.")
+            found = f"{self.where} denied {self.user or 'an unnamed user'} a request: {reason}."
+            return Refusal("kvs-denied", found, _GRANT_ADVICE if isinstance(error, Unauthorized) else _LOGIN_ADVICE)
         if isinstance(error, _LASTING) and not _NOT_YET_KNOWN.search(reason):
             return Refusal(REJECTED, f"{self.where} answers with an error: {reason}.")
         do, concerns = None, ""
@@ -396,7 +399,10 @@ class CassandraConnection:
         if any(isinstance(cause, (AuthenticationFailed, Unauthorized)) for cause in causes):
             found = f"{self.where} rejected the login of {self.user or 'an unnamed user'}: {reason}."
             stray = stray_space(self._kvs.get("password"))
-            return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
+            if stray:
+                return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1])
+            is_login_wrong = any(isinstance(cause, AuthenticationFailed) for cause in causes)
+            return Refusal("kvs-denied", found, _LOGIN_ADVICE if is_login_wrong else _GRANT_ADVICE)
         found = f"No connection to {self.where} for CQL, which a run needs: {reason}."
         lost = Refusal("kvs-unreachable", found, self._way_out(reason))
         return add_route_diagnosis(lost, [(host, self.port) for host in self._kvs["hosts"]])
