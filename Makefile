@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchside benchkubernetes lint sanity units properties integration molecule docs durations picture release-data build clean
+.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchgrowth benchside benchkubernetes lint sanity units properties integration molecule docs durations picture release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -49,6 +49,10 @@ bench: ## migrations and a plan against a bare restart, ping and 1.0.0; writes d
 benchback: ## how long a rollback takes against a migration; writes docs/benchmarks.md
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench.back \
 		$(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
+
+benchgrowth: ## the processor time of large inputs, against a tenth of them; writes docs/benchmarks.md; ONLY=services
+	@$(ENTER) test && $(WITH_FLEETS) bench.growth $(ONLY:%=--only %) $(COUNT:%=--count %) \
+		$(if $(ONLY),,--table docs/benchmarks.md)
 
 benchside: ## services with slow nodes, side by side and one after the other; writes docs/benchmarks.md
 	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side --table docs/benchmarks.md

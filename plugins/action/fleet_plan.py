@@ -18,6 +18,7 @@ from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
 from ..module_utils.planning.action_plan import RUN_ACTIONS
 from ..module_utils.planning.checks.task_files import CLEANUP_OPTION
 from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_awx_workflow_job
+from ..module_utils.planning.grouping import group_by_key
 from ..module_utils.planning.outputs.plan_lines import format_fleet_plan_table, format_hook_warnings
 from ..module_utils.planning.plan_file import SavedPlan, get_saved_service_plan, parse_plan
 from ..module_utils.planning.service_plan import PlanResult, ServicePlan, parse_service_plans
@@ -161,9 +162,10 @@ class ActionModule(OperationAction):
         variables = TaskVariables(task_vars["hostvars"], self._task)
         named = annotate_nodes_with_services(nodes, places, variables, self._templar)
         unread = self._find_unread_variables(task_vars, places, variables)
+        safeguards = group_by_key((one.node, one) for one in unread.safeguards)
         for node in named:
             node["unread_safeguards"] = {
-                one.option: {"found": one.found, "do": one.do} for one in unread.safeguards if one.node == node["name"]
+                one.option: {"found": one.found, "do": one.do} for one in safeguards.get(node["name"], ())
             }
         # A host outside the run whose service may be named in an unreadable file counts as one outside the inventory.
         named = [node for node in named if node["service"] or not variables.is_read_in_part(node["name"])]
@@ -175,7 +177,8 @@ class ActionModule(OperationAction):
     ) -> UnreadVariables:
         """Return what the team has set in vain. Only the plans before a run's first step look for it."""
         groups, get_host = task_vars["groups"], places.inventory.get_host
-        nodes = [get_host(name) for name in self._task.args.get("playing") or () if name in groups["atlasdb_services"]]
+        fleet = set(groups["atlasdb_services"])
+        nodes = [get_host(name) for name in self._task.args.get("playing") or () if name in fleet]
         unread = UnreadVariables(nodes, places, variables)
         if not nodes or "timelock_step" in task_vars or self._task.args.get("own_run"):
             return unread

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict
 from functools import lru_cache, partial
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 from ..addresses import split
 from ..announced_waits import announce_end_of_wait, announce_wait
@@ -24,6 +24,7 @@ from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, REPAIRS, RO
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import find_namespaces_of_services
 from ..planning.fleet import Settings, choice_of, plan_fleet
+from ..planning.grouping import group_by_key
 from ..planning.nodes import Node
 from ..planning.punches import read_punches
 from ..planning.resume_abort import ABORT, RESUME
@@ -38,7 +39,7 @@ from ..route import VIA_KUBERNETES_VARIABLE, KubernetesDnsViewpoint, get_current
 from ..run.holder import holder_gone, holder_lives, is_young, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.pgbouncer import read_pgbouncer_connections
-from ..stores.clients.sessions import STORE, sessions_of
+from ..stores.clients.sessions import STORE, StoreHosts, sessions_of
 from ..stores.interface import STORE_AWAY, Store
 from ..stores.opening import open_store, trust_in
 from ..timelock.cluster import create_timelock_client, get_clock_offsets, inspect_cluster
@@ -139,7 +140,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
     require_requests_library()
     named = params["stores"]
     timelock = _look_at_timelock(params)
-    fleet = SharedPoolerScanData([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
+    fleet = _index_fleet(params)
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
         views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
@@ -191,9 +192,29 @@ def _located(nodes: list) -> list:
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
 
 
-def _await_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerScanData) -> StoreSnapshot:
+class _Fleet(NamedTuple):
+    """What the looks at all stores share, so that none has to search the whole fleet."""
+
+    members: dict[str, list[dict]]
+    """The nodes of each service."""
+    playing: frozenset[str]
+    store_hosts: StoreHosts
+    poolers: SharedPoolerScanData
+
+
+def _index_fleet(params: dict) -> _Fleet:
+    store_hosts = StoreHosts(params["host_looks"])
+    return _Fleet(
+        members=group_by_key((node["service"], node) for node in params["nodes"]),
+        playing=frozenset(params["playing"]),
+        store_hosts=store_hosts,
+        poolers=SharedPoolerScanData([Node.of(node) for node in params["nodes"]], store_hosts.poolers, params["kept"]),
+    )
+
+
+def _await_store(named: dict, params: dict, ahead: dict, fleet: _Fleet) -> StoreSnapshot:
     """The look at a store, which is repeated for ``store_timeout`` seconds while the store is away."""
-    plays = any(node["service"] == named["service"] and node["name"] in params["playing"] for node in params["nodes"])
+    plays = any(node["name"] in fleet.playing for node in fleet.members.get(named["service"], []))
     deadline = time.monotonic() + (params["store_timeout"] if plays else 0)
     was_away = False
     while True:
@@ -207,18 +228,18 @@ def _await_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerScan
         time.sleep(1)
 
 
-def _look_at_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerScanData) -> StoreSnapshot:
+def _look_at_store(named: dict, params: dict, ahead: dict, fleet: _Fleet) -> StoreSnapshot:
     """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
     view: StoreSnapshot = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
-    members = [node for node in params["nodes"] if node["service"] == named["service"]]
+    members = fleet.members.get(named["service"], [])
     try:
         with use_dns_viewpoint(viewpoint_of(members)), closing(open_store(kvs)) as store:
             nodes = [Node.of(node) for node in members]
             # Nobody sees the connections of a pod, so its configuration says which port it uses.
             used = {kvs["thrift_port"] for node in nodes if node.workload and kvs.get("thrift_port")}
             of_ports = store.other_ports(used | {split(end)[1] for node in nodes for end in node.process.connected})
-            view.update(cast(StoreSnapshot, sessions_of(store, named["ignore_sessions"], params["host_looks"])))
+            view.update(cast(StoreSnapshot, sessions_of(store, named["ignore_sessions"], fleet.store_hosts)))
             view.update(cast(StoreSnapshot, describe_store(store)))
             view["replication"] += [finding.as_replication_entry() for finding in of_ports + store.hindrances()]
             was_rolled_back = bool(StoredRunHistory(view["record"] or {}).skipped_ranges)
@@ -226,17 +247,14 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerSc
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):
                 view["fence"] = fence_look(store, kvs, old_login(nodes, view["record"] or {}), new)
-            local = [
-                node["name"]
-                for node in params["nodes"]
-                if node.get("is_local") and get_current_route().keeps_source_port
-            ]
+            local = [node["name"] for node in members if node.get("is_local") and get_current_route().keeps_source_port]
             choice = choice_of(named["service"], params)
             asked = RouteTracingInputs(
                 choice.procedure, choice.highest_issued is not None, kvs, local, read_pgbouncer_connections
             )
-            view.update(trace_route_to_store(view, nodes, params["host_looks"], asked))
-            view.update(UnusedPoolerClientScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
+            view.update(trace_route_to_store(view, nodes, fleet.store_hosts.poolers, asked))
+            scanner = UnusedPoolerClientScanner(named["service"], view, nodes, fleet.poolers, asked)
+            view.update(scanner.scan(named["poolers"]))
             # This comes last, so that no session of a trial is taken for a client's.
             view.update(try_store_for_start(store, kvs, named["logins"], nodes, view))
     except Refusal as refusal:
@@ -300,7 +318,7 @@ def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:
     Only existing namespaces are queried, since TimeLock would create any other.
     """
     own = find_namespaces_of_services(params["nodes"], stores, params["servers"], params["take_over"], holder_gone)
-    wanted = [name for name in own if name in listed]
+    wanted = sorted(set(own).intersection(listed))
 
     def take(name: str):
         try:

@@ -22,6 +22,7 @@ from ..stores.clients.pgbouncer import read_pgbouncer_connections
 from ..stores.clients.poolers import HostSocketSnapshot
 from ..stores.clients.sessions import (
     NODES,
+    StoreHosts,
     View,
     list_gaps,
     list_unconfirmed_gaps,
@@ -94,7 +95,7 @@ def kvs_sessions_info(
         while True:
             taken = stamp_now()
             identity = store.identity()
-            seen = sessions_of(store, ignore_sessions, host_looks, pooler)
+            seen = sessions_of(store, ignore_sessions, StoreHosts(host_looks), pooler)
             read = partial(read_pgbouncer_connections, kvs, database=identity.get("database"))
             if pooler.get("consoles"):
                 seen.update(listed([read(one) for one in pooler["consoles"]], seen))

@@ -44,7 +44,7 @@ def has_foreign_record(service: ServiceFacts) -> bool:
         return False
     if describe_original(document["identity"], service.store["identity"]):
         return True
-    if document["service"] in service.request.namespaces:
+    if document["service"] != service.name and document["service"] in service.request.namespaces:
         return False  # That service is in this inventory, whose checks find a shared store.
     # A physical copy has the identity of its original. New nodes alone are no sign of one.
     has_other_namespace = service.namespace not in service.record.namespaces

@@ -59,14 +59,14 @@ class TimelockSnapshot:
     """
 
     refusals: tuple[Refusal, ...]
-    namespaces: tuple[str, ...]
+    namespaces: Collection[str]
     fresh: Mapping[str | None, int | Refusal]
     silent: Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
     def from_facts(cls, facts: Mapping[str, Any]) -> TimelockSnapshot:
         silent = facts.get("silent", {})
-        return cls(tuple(facts["refusals"]), tuple(facts["namespaces"]), facts.get("fresh") or {}, silent)
+        return cls(tuple(facts["refusals"]), frozenset(facts["namespaces"]), facts.get("fresh") or {}, silent)
 
     def get_fresh_timestamp(self, namespace: str | None) -> int | None:
         answer = self.fresh.get(namespace)
@@ -97,7 +97,7 @@ class OperatorRequest:
     other_clients: Mapping[str, list[str]]
     unidentified: tuple[str, ...]
     namespaces: Mapping[str, str | None]
-    """The namespaces of the other services, by name."""
+    """The namespace of each service of the inventory, this one included."""
     resolve: Callable[[str], list[str]]
     """The function that resolves a host name to its addresses."""
     rehearsal: str | None = None
@@ -363,7 +363,7 @@ class ServiceFacts:
         """
         return not (self.request.procedure.leaves_namespace or self.is_in_between or self.request.repair_action)
 
-    @property
+    @cached_property
     def broken_node_names(self) -> list[str]:
         """The nodes that a migration which has not begun would hold and not start, since they are confirmed down."""
         may_stay = self.requires_healthy_nodes and self.is_bound_live and any(node.serves for node in self.nodes)

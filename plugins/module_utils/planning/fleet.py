@@ -6,7 +6,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from dataclasses import replace
 from typing import Any, TypedDict
 
 from ..findings import Finding
@@ -44,12 +45,7 @@ from .service_plan import FleetPlan, ServicePlan
 from .service_record import StoredRunHistory
 from .service_state import ServiceState
 from .sessions.pods import attach_pod_sockets
-from .sessions.visibility import (
-    collect_store_clients,
-    find_possible_duplicate_services,
-    find_services_sharing_store,
-    note_services_of_unknown_keyspace,
-)
+from .sessions.visibility import StoreNeighbours, collect_store_clients, note_services_of_unknown_keyspace
 from .store_snapshot import StoreSnapshots
 from .waiting_punches import set_aside_waiting_punches
 
@@ -57,7 +53,7 @@ from .waiting_punches import set_aside_waiting_punches
 class Settings(TypedDict, total=False):
     """The options of fleet_plan that hold for the whole fleet, and the functions of an OperatorRequest."""
 
-    playing: list[str]
+    playing: Collection[str]
     servers: list[str]
     server_version: str | None
     validate_certs: bool
@@ -105,6 +101,7 @@ def plan_fleet(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, s
 
 def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings) -> FleetPlan:
     """Return the plan of the fleet. Only an error in the planning of a single service is caught here."""
+    settings = {**settings, "playing": frozenset(settings["playing"])}  # It is asked about every node.
     playing = [name for name, members in inventory.services_of(nodes).items() if _plays(members, settings)]
     of_fleet = inventory.whole_fleet(nodes, settings["servers"], settings["server_version"])
     binding = _get_binding_plan(settings)
@@ -181,15 +178,17 @@ class _ServicePlanner:
         self, nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings, playing: list[str]
     ) -> None:
         self._stores = stores
-        self._timelock = timelock
+        self._timelock = TimelockSnapshot.from_facts(timelock)
         self._settings = settings
         self._binding = _get_binding_plan(settings)
         self._services = services = inventory.services_of(nodes)
         self._choices = {name: choice_of(name, settings) for name in playing}
-        self._identified = _identified(services, stores)
+        self._not_playing = [name for name in services if name not in self._choices]
+        identified = _identified(services, stores)
+        self._namespaces = {name: namespace for name, (namespace, _bound) in identified.items()}
 
         self.edges = depends(services, settings["servers"], settings["resolve"])
-        bounds = {name: bound for name, (_namespace, bound) in self._identified.items()}
+        bounds = {name: bound for name, (_namespace, bound) in identified.items()}
         self._depending = {forward: dependents(self.edges, bounds, stores, forward) for forward in (True, False)}
         procedures = {choice.procedure for choice in self._choices.values()}
         self._disputed = {procedure: inventory.disputed_nodes(nodes, stores, procedure) for procedure in procedures}
@@ -200,10 +199,11 @@ class _ServicePlanner:
         self._between = (
             inventory.shared_nodes(services),
             inventory.shared_runtimes(services, stores),
-            inventory.shared_bounds(self._identified),
+            inventory.shared_bounds(identified),
             fence.shared(self._read, stores),
         )
         self.clients = collect_store_clients(self._read, stores, settings["kept"])
+        self._neighbours = StoreNeighbours(self.clients, stores)
         self._shared_files = find_shared_runtime_files(services)
 
     def plan_or_refuse(self, name: str) -> ServicePlan:
@@ -258,15 +258,14 @@ class _ServicePlanner:
             "task_file_options": task_files.list_task_file_options(members, record, settings["is_task_file_absent"]),
             "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
-            "other_clients": find_services_sharing_store(self.clients, name),
-            "unidentified": tuple(find_possible_duplicate_services(self.clients, name)),
-            "namespaces": {other: own[0] for other, own in self._identified.items() if other != name},
+            "other_clients": self._neighbours.find_sharing_store(name),
+            "unidentified": tuple(self._neighbours.find_possible_duplicates(name)),
+            "namespaces": self._namespaces,
         })  # fmt: skip
+        timelock = self._timelock
         if astray:
             # The service's nodes name other servers than the run has asked, so their counters say nothing about it.
-            timelock = TimelockSnapshot(tuple(astray), tuple(self._timelock["namespaces"]), {})
-        else:
-            timelock = TimelockSnapshot.from_facts(self._timelock)
+            timelock = replace(timelock, refusals=tuple(astray), fresh={}, silent={})
         service = mark_nodes_that_cannot_serve(ServiceFacts(name, self._read[name], store, timelock, request))
         service = _with_confirmation(set_aside_waiting_punches(service), members, settings)
         return without_timelock(service) if settings.get("is_automatic") else service
@@ -303,10 +302,9 @@ class _ServicePlanner:
 
     def _note_unseen_services(self, name: str, plan: ServicePlan) -> list[Finding]:
         """Return the notes on other services that a migration might affect, and that the run cannot see."""
-        not_playing = [other for other in self._services if other not in self._choices]
         notes = (
-            unseen(not_playing, plan.version),
-            note_services_of_unknown_keyspace(plan.view, find_possible_duplicate_services(self.clients, name)),
+            unseen(self._not_playing, plan.version),
+            note_services_of_unknown_keyspace(plan.view, self._neighbours.find_possible_duplicates(name)),
         )
         return [note for note in notes if note]
 
@@ -315,8 +313,9 @@ def _with_confirmation(service: ServiceFacts, members: list[FleetNode], settings
     """Return the ``service`` with timelock_confirmed_down, which ends for a node once this run may have started it."""
     named = {name for member in members for name in member.get("confirmed_down", ())}
     if settings.get("is_automatic") or settings.get("own_run"):
-        started = set(settings["playing"]) - {node.name for node in service.nodes if is_left_behind(service, node)}
-        named = named.union(service.trusted_node_sources_record.get("confirmed_down", ())) - started
+        left_behind = {node.name for node in service.nodes if is_left_behind(service, node)}
+        named.update(service.trusted_node_sources_record.get("confirmed_down", ()))
+        named = {name for name in named if name in left_behind or name not in settings["playing"]}
     saved = get_saved_service_plan(settings["kept"], service.name)
     return mark_nodes_confirmed_down(service, named, ServicePlan.from_result(saved).confirmed_down if named else ())
 

@@ -150,6 +150,8 @@ def _find_workloads_sharing_mount(service: ServiceFacts, node: Node) -> list[Nod
     A workload's name is unique only in its namespace.
     """
     names, namespace_id = node.workload.get("shared_with", ()), node.workload.get("namespace_id")
+    if not names:
+        return []
     others = [other for other in service.readable_nodes if other.workload.get("name") in names]
     return [other for other in others if other.workload.get("namespace_id") == namespace_id]
 

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import os
+from collections import deque
 from collections.abc import Mapping, Sequence
 from typing import TypedDict
 
@@ -71,15 +72,17 @@ def rounds_without_shared_files(plans: Mapping[str, ServicePlan], sizes: Sequenc
     A service that shares a file with one of its round waits for a later round.
     """
     rounds: list[list[str]] = []
-    waiting = list(plans)
+    waiting = deque(plans)
     while waiting:
         size = sizes[min(len(rounds), len(sizes) - 1)]
         taken: dict[str, None] = {}
-        for name in waiting:
-            if len(taken) == size:
-                break
-            if not any(other in taken for other in plans[name].shares_with):
+        put_off = []
+        while waiting and len(taken) < size:
+            name = waiting.popleft()
+            if any(other in taken for other in plans[name].shares_with):
+                put_off.append(name)
+            else:
                 taken[name] = None
         rounds.append(list(taken))
-        waiting = [name for name in waiting if name not in taken]
+        waiting.extendleft(reversed(put_off))
     return rounds

@@ -247,20 +247,22 @@ def by_service(lines: Iterable[JournalLine]) -> dict[str, list[JournalLine]]:
 
 def short(lines: Iterable[JournalLine], service: str) -> list[JournalEntrySummary]:
     """The effects of a run on ``service``, in order, one item each. An effect with no recorded end stays BEGUN."""
-    effects: list[JournalEntrySummary] = []
-    for line in lines:
+    effects: dict[int, JournalEntrySummary] = {}
+    under_way: dict[tuple[str, str, str], list[int]] = {}
+    for number, line in enumerate(lines):
         if line["service"] != service or "effect" not in line:
             continue
         told: JournalEntrySummary = {}
         for key in _SHORT:
             if key in line:
                 told[key] = line[key]
-        if line["came"] != BEGUN:
-            begun = [one for one in effects if _same(one, told) and one["came"] == BEGUN]
-            effects = [one for one in effects if one not in begun]
-        effects.append(told)
-    return effects
+        effects[number] = told
 
-
-def _same(one: JournalEntrySummary, other: JournalEntrySummary) -> bool:
-    return all(one[key] == other[key] for key in ("step", "node", "effect"))
+        # The end of an effect takes the place of its beginnings.
+        effect = (line["step"], line.get("node", ""), line["effect"])
+        if line["came"] == BEGUN:
+            under_way.setdefault(effect, []).append(number)
+        else:
+            for beginning in under_way.pop(effect, ()):
+                del effects[beginning]
+    return list(effects.values())

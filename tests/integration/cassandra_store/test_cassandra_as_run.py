@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Gua
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import connection
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import BACKUP, INVALID, LIVE, encode
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import StoreHosts, sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 
 from lab import ports
@@ -157,7 +157,7 @@ def test_records_in_a_data_centre_that_was_removed_are_named_and_the_statement_m
 
 def unseen(store, *addresses):
     looks = [{"host": one, "address": one, "addresses": [], "listening": [], "sockets": []} for one in addresses]
-    view = sessions_of(store, [], [{**look, "failed": None} for look in looks])["view"]
+    view = sessions_of(store, [], StoreHosts([{**look, "failed": None} for look in looks]))["view"]
     assert view["kind"] == "hosts"
     return " ".join(view["unseen"])
 

@@ -38,7 +38,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
     thrift as cassandra_thrift,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import StoreHosts, sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import (
@@ -936,7 +936,8 @@ def test_the_cql_sessions_of_others_are_listed_from_4_0_on_and_our_own_are_not(s
     told = {(session["address"], session["port"]) for session in found}
     control = service.session.cluster.control_connection.get_connections()
     assert {connection._socket.getsockname() for connection in control} <= told
-    assert sessions_of(store, [{"user": "lab", "application": found[0]["application"]}], [])["sessions"] == []
+    ignore = [{"user": "lab", "application": found[0]["application"]}]
+    assert sessions_of(store, ignore, StoreHosts([]))["sessions"] == []
 
 
 def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_were_not(service, opened):

@@ -122,11 +122,11 @@ def count_crashes(began: float, entries: list[LogEntry]) -> int:
     starts: list[str] = []
     for entry in entries:
         if entry.at is not None and entry.at < began and _is_below_warning(entry):
-            starts = (
-                []
-                if _SHUTDOWN_LINE.search(entry.lines[0])
-                else [*starts, *filter(_STARTED_LINE.search, entry.lines[:1])]
-            )
+            head = entry.lines[0]
+            if _SHUTDOWN_LINE.search(head):
+                starts.clear()
+            elif _STARTED_LINE.search(head):
+                starts.append(head)
     # AtlasDB and Jetty each log the same start.
     jetty_starts = sum(1 for line in starts if _JETTY_STARTED.search(line))
     return max(jetty_starts, len(starts) - jetty_starts)

@@ -52,7 +52,8 @@ class Table:
 
     def incoming(self, ports: list[int]) -> list[Socket]:
         """The established ones whose local port is one of ``ports``."""
-        return [found for found in self.established if found.port in ports]
+        wanted = set(ports)
+        return [found for found in self.established if found.port in wanted]
 
 
 class Sockets:

@@ -29,15 +29,13 @@ def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callab
     ``resolve`` gives the addresses of a host.
     """
     found: list = []
+    listeners = _Listeners(services, resolve)
+    of_timelock = _endpoints(servers)
     for dependent, nodes in services.items():
         remote = set().union(*(_servers(node) for node in nodes))
-        supposed = set().union(*(_named_as_timelock(node) for node in nodes)) - _endpoints(servers)
+        supposed = set().union(*(_named_as_timelock(node) for node in nodes)) - of_timelock
         for host, port in sorted(remote | supposed):
-            providers = [
-                provider
-                for provider in services
-                if provider != dependent and any(_serves(node, host, port, resolve) for node in services[provider])
-            ]
+            providers = [provider for provider in listeners.find_services(host, port) if provider != dependent]
             server = f"{host}:{port}"
             nobody = [None] if (host, port) in remote else []
             found += [{"dependent": dependent, "server": server, "provider": one} for one in providers or nobody]
@@ -52,8 +50,9 @@ def dependents(edges: list[ServiceTimestampDependency], bounds: dict, stores: St
     dependent that shares its provider's key-value service is the same service.
     """
     refusals: dict = {}
-    for provider in dict.fromkeys(edge["provider"] for edge in edges if edge["provider"]):
-        named = list(dict.fromkeys(edge["dependent"] for edge in edges if edge["provider"] == provider))
+    by_provider = group_by_key((edge["provider"], edge["dependent"]) for edge in edges if edge["provider"])
+    for provider, of_each_server in by_provider.items():
+        named = list(dict.fromkeys(of_each_server))
         one = [name for name in named if bounds.get(name) and bounds[name] == bounds.get(provider)]
         for name in one:
             found = (
@@ -143,13 +142,40 @@ def _endpoints(urls: list) -> set:
     return found
 
 
-def _serves(node: FleetNode, host: str, port: int, resolve: Callable) -> bool:
-    """Whether ``node`` is at ``host`` and ``port``. A loopback address may lead to any node through a local proxy."""
+class _Listeners:
+    """Finds the ``services`` that have a node at a host and port, without asking each node for each of those."""
+
+    def __init__(self, services: dict[str, list[FleetNode]], resolve: Callable) -> None:
+        self._resolve = resolve
+        self._positions = {name: position for position, name in enumerate(services)}
+        self._by_port = group_by_key(
+            (port, (name, node)) for name, nodes in services.items() for node in nodes for port in _list_ports(node)
+        )
+        self._by_port_and_host: dict[int, dict[str, list[str]]] = {}
+
+    def find_services(self, host: str, port: int) -> list[str]:
+        """Return them in the inventory's order. A loopback address may lead to any node through a local proxy."""
+        if port not in self._by_port:
+            return []
+        addresses = self._resolve(host)
+        if any(address == "::1" or address.startswith("127.") for address in addresses):
+            found = {name for name, _node in self._by_port[port]}
+        else:
+            by_host = self._index_hosts(port)
+            found = {name for spelling in (host, *addresses) for name in by_host.get(spelling, ())}
+        return sorted(found, key=self._positions.__getitem__)
+
+    def _index_hosts(self, port: int) -> dict[str, list[str]]:
+        """Return the services on ``port`` by each name and address of their nodes. No other node is resolved."""
+        if port not in self._by_port_and_host:
+            self._by_port_and_host[port] = group_by_key(
+                (spelling, name)
+                for name, node in self._by_port[port]
+                for spelling in (node["name"], node["host"], *self._resolve(node["host"]))
+            )
+        return self._by_port_and_host[port]
+
+
+def _list_ports(node: FleetNode) -> list[int]:
     look = node["look"] or {}
-    if port not in (look.get("ports") or (look.get("probe") or {}).get("process", {}).get("fixed_ports", [])):
-        return False
-    if host in (node["name"], node["host"]):
-        return True
-    addresses = set(resolve(host))
-    loopback = any(address == "::1" or address.startswith("127.") for address in addresses)
-    return loopback or bool(addresses & set(resolve(node["host"])))
+    return look.get("ports") or (look.get("probe") or {}).get("process", {}).get("fixed_ports", [])

@@ -267,8 +267,8 @@ def shared(services: Mapping[str, Sequence[Node]], stores: StoreSnapshots) -> di
     for (_server, login), names in users.items():
         for name in names:
             look = (stores.get(name) or {}).get("fence") or {}
-            others = [other for other in names if other != name]
-            if others and look.get("new") and look.get("old") == login:
+            if len(names) > 1 and look.get("new") and look.get("old") == login:
+                others = [other for other in names if other != name]
                 refusals[name] = Refusal(
                     "fence-shared",
                     f"The fence would disable the login {login}, which is also used by {', '.join(others)}.",

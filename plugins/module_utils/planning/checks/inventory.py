@@ -9,7 +9,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections import defaultdict
-from itertools import combinations
+from collections.abc import Collection
 from typing import Dict, List
 
 from ...addresses import unusable_host_names
@@ -128,7 +128,7 @@ _ONE_NAME = (
 )
 
 
-def split_services(name: str, nodes: list[FleetNode], playing: list) -> list:
+def split_services(name: str, nodes: list[FleetNode], playing: Collection[str]) -> list:
     """A refusal if the service ``name`` has only some of its ``nodes`` in the play."""
     missing = [node["name"] for node in nodes if node["name"] not in playing]
     if len(missing) in (0, len(nodes)):
@@ -310,10 +310,22 @@ def shared_bounds(identified: dict) -> dict:
 
     ``identified`` maps each service to (namespace, key-value service and table).
     """
+    users = group_by_key(
+        ((what, value), name)
+        for name in sorted(identified)
+        for what, value in zip(("namespace", "bound"), identified[name])
+        if value
+    )
+    # A service gets one refusal. It names the last of the others in the alphabet, and a bound rather than a namespace.
+    clashes = defaultdict(list)
+    for (what, value), names in users.items():
+        for name in names:
+            others = [other for other in names[-2:] if other != name]
+            if others:
+                clashes[name].append((others[-1], what == "bound", what, value))
     refusals = {}
-    for one, other in combinations(sorted(identified), 2):
-        for what, own, others in zip(("namespace", "bound"), identified[one], identified[other]):
-            if own and own == others:
-                found = f"The services {one} and {other} have the same {what}: {own}."
-                refusals[one] = refusals[other] = Refusal("inventory-namespace-shared", found)
+    for name, of_service in clashes.items():
+        other, _is_bound, what, value = max(of_service)
+        found = f"The services {' and '.join(sorted([name, other]))} have the same {what}: {value}."
+        refusals[name] = Refusal("inventory-namespace-shared", found)
     return refusals

@@ -10,6 +10,7 @@ leading node's, or that of TimeLock's leader. So the clock takes a step at each 
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left
 from collections.abc import Iterable
 from datetime import datetime, timezone
@@ -77,7 +78,7 @@ def explain_why_no_write_was_seen(service: ServiceFacts) -> str | None:
         return "None of the nodes in this run is running." if service.absent else "No node is running."
     if snapshot["unread"]:
         return snapshot["unread"]
-    unseen = [node for node in running if not _has_recent_punch(service, node)]
+    unseen = _list_without_recent_punch(service, running)
     if not unseen or _was_bound_written_since_start(service):
         return None
     reasons = [
@@ -96,14 +97,14 @@ def has_served_on_this_store(service: ServiceFacts, node: Node) -> bool:
     if not punch or node.up_for is None:
         return False
     started = _get_node_clock_ms(node) - node.up_for * 1000
-    return punch["at"] >= started and _has_recent_punch(service, node)
+    return punch["at"] >= started and not _list_without_recent_punch(service, [node])
 
 
 def _list_nodes_missing_punches(service: ServiceFacts) -> list[str]:
     """Return the names of the nodes that should have logged a timestamp (a punch) in this store by now, and did not."""
     if service.store["punches"]["unread"]:
         return []
-    unseen = [node for node in _list_running_nodes(service) if not _has_recent_punch(service, node)]
+    unseen = _list_without_recent_punch(service, _list_running_nodes(service))
     return [node.name for node in unseen if not _explain_missing_punch(service, node)]
 
 
@@ -112,23 +113,30 @@ def _list_running_nodes(service: ServiceFacts) -> list[Node]:
     return [node for node in service.readable_nodes if node.running and "clock" in node.probe]
 
 
-def _has_recent_punch(service: ServiceFacts, node: Node) -> bool:
-    """Return whether the store has a recently logged timestamp (a punch) that ``node`` may have written.
+def _list_without_recent_punch(service: ServiceFacts, nodes: list[Node]) -> list[Node]:
+    """Return those ``nodes`` of which the store has no recently logged timestamp (punch).
 
-    Any clock that may date the punches of ``node`` counts.
+    Any clock that may date the punches of a node counts. With a leader block, that is the clock of any such node.
     """
     snapshot = service.store["punches"]
-    if node.timelock_use.is_possible and snapshot.get("servers"):
-        return bool(_list_recent_timelock_punches(service, node))
-    leaders = (
-        [peer for peer in _list_running_nodes(service) if peer.own_mode == LEADER]
-        if node.own_mode == LEADER
-        else [node]
-    )
-    latest = [(_get_node_clock_ms(peer), snapshot["nodes"].get(peer.name)) for peer in leaders]
-    if node.timelock_use.is_possible:
-        latest += [(snapshot["now"], punch) for punch in snapshot["punches"]]
-    return any(punch and abs(clock - punch["at"]) <= _get_max_punch_gap_ms(node) for clock, punch in latest)
+    leaders = [peer for peer in _list_running_nodes(service) if peer.own_mode == LEADER]
+    age_by_leaders = min((_get_age_of_latest_punch(service, peer) for peer in leaders), default=math.inf)
+
+    def has_recent_punch(node: Node) -> bool:
+        if node.timelock_use.is_possible and snapshot.get("servers"):
+            return bool(_list_recent_timelock_punches(service, node))
+        ages = [age_by_leaders if node.own_mode == LEADER else _get_age_of_latest_punch(service, node)]
+        if node.timelock_use.is_possible:
+            ages += [abs(snapshot["now"] - punch["at"]) for punch in snapshot["punches"]]
+        return min(ages) <= _get_max_punch_gap_ms(node)
+
+    return [node for node in nodes if not has_recent_punch(node)]
+
+
+def _get_age_of_latest_punch(service: ServiceFacts, node: Node) -> float:
+    """Return the milliseconds between the clock of ``node`` and the latest punch by it; infinity if there is none."""
+    punch = service.store["punches"]["nodes"].get(node.name)
+    return abs(_get_node_clock_ms(node) - punch["at"]) if punch else math.inf
 
 
 def _list_recent_timelock_punches(service: ServiceFacts, node: Node) -> list[PunchedTimestamp]:

@@ -54,13 +54,16 @@ def list_services_with_other_clients(plans: Mapping[str, ServicePlan]) -> list[s
     The nodes of another service that the run moves may stop in the same wave.
     """
     moving = {name: plan for name, plan in plans.items() if plan.todo in RUN_ACTIONS}
-    logins = {(login["user"], name) for name, plan in moving.items() for login in plan.view.get("names", ())}
-    return [
-        name
-        for name, plan in moving.items()
-        if {session["user"] for sessions in plan.in_the_way.values() for session in sessions}
-        - {user for user, owner in logins if owner != name}
-    ]
+    owners = group_by_key(
+        (login["user"], name) for name, plan in moving.items() for login in plan.view.get("names", ())
+    )
+    blocked = []
+    for name, plan in moving.items():
+        users = {session["user"] for sessions in plan.in_the_way.values() for session in sessions}
+        of_other_services = {user for user in users if any(owner != name for owner in owners.get(user, ()))}
+        if users - of_other_services:
+            blocked.append(name)
+    return blocked
 
 
 def count_modes(modes: Mapping[str, str | None]) -> str:

@@ -123,7 +123,8 @@ def new_namespace(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals for a new namespace that is somebody else's, and a TimeLock that cannot tell about the old one."""
     if service.store_state is None:
         return list(service.timelock.refusals)
-    target, namespaces = service.request.rename_to, service.request.namespaces
+    target = service.request.rename_to
+    namespaces = {name: namespace for name, namespace in service.request.namespaces.items() if name != service.name}
     found: list = list(service.timelock.refusals)
     unseen = [name for name, namespace in namespaces.items() if namespace is None]
     if unseen and course.todo != NOTHING:

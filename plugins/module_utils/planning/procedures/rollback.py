@@ -87,7 +87,8 @@ def _list_nodes_with_embedded_file(service: ServiceFacts) -> list[Node]:
 
 def _to_stay_held(service: ServiceFacts, outside_election: Collection[str]) -> dict[str, Refusal]:
     """The nodes without a former file, if the others can elect a leader or the bound is live already."""
-    lacking = [node for node in service.nodes if node.name in _without_former_file(service)]
+    without_file = set(_without_former_file(service))
+    lacking = [node for node in service.nodes if node.name in without_file]
     if not service.is_bound_live and len(service.nodes) - len(lacking) < service.quorum:
         return {}
     models = [node for node in _list_nodes_with_embedded_file(service) if node.name not in outside_election]
@@ -207,10 +208,11 @@ def _check_former_files(service: ServiceFacts, course: ActionPlan) -> list[Refus
         return []
     count = service.replica_count
     refusals = []
+    without_file = set(_without_former_file(service))
     for node in service.readable_nodes:
         version = node.config.get("version")
         allows_one_node_only = version and parse_version(version) >= ONE_NODE_ONLY
-        is_needed_without_file = node.name in _without_former_file(service) and node.name not in course.left_out
+        is_needed_without_file = node.name in without_file and node.name not in course.left_out
         if allows_one_node_only and count > 1:
             found = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
             refusals.append(Refusal("reverse-multi-node", found))

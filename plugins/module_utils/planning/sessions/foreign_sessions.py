@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from itertools import chain
+
 from ...addresses import AddressSet, split
 from ...findings import Finding, build_note
 from ...refusal import Refusal
@@ -21,6 +23,7 @@ from ...stores.clients.sessions import STORE
 from ...stores.session_names import SessionUserAndApp, StoreSession, TableLockHolder, describe_sessions
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import ServiceFacts
+from ..grouping import group_by_key
 from ..nodes import Node
 from ..procedure import get_procedure
 from ..service_plan import BlockingSessions
@@ -149,7 +152,12 @@ def _list_node_logins(service: ServiceFacts) -> list[SessionUserAndApp]:
         for session in service.store["sessions"]
         if get_endpoint(session) in ends and session["user"] and session["application"]
     ]
-    return [*service.store["view"].get("names", []), *shown]
+    one_of_each = {_get_user_and_application(session): session for session in shown}
+    return [*service.store["view"].get("names", []), *one_of_each.values()]
+
+
+def _get_user_and_application(session: SessionUserAndApp) -> tuple[str, str]:
+    return session["user"], session["application"]
 
 
 def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> list[StoreSession]:
@@ -160,28 +168,22 @@ def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> li
     if len(action_plan.stop) < len(service.nodes):
         return []
     nodes = [node for node in service.nodes if node.running]
-    known = AddressSet([*service.request.known_clients, *sum(service.request.other_clients.values(), [])])
+    known = AddressSet([*service.request.known_clients, *chain.from_iterable(service.request.other_clients.values())])
     sessions = [
         session for session in service.store["sessions"] if "at" not in session or session["address"] not in known
     ]
-    others = [
-        session
-        for session in sessions
-        if not any(_may_session_belong_to_node(node, session, service) for node in nodes)
-    ]
+    others = _drop_sessions_of_nodes(sessions, nodes, service)
     hidden = find_nodes_not_seen_in_sessions(service.store["sessions"], nodes, service.store)
     if not hidden:
         return others
     logins = {name["user"] for name in _list_node_logins(service)}
     alike = select_sessions_matching_nodes(others, _list_node_logins(service))
+    like_a_node = set(map(_get_user_and_application, alike))
+    unlike = [session for session in others if _get_user_and_application(session) not in like_a_node]
     pooler = exclude_unused_poolers(service.store["view"].get("pooler"))
     if (pooler and "consoles" not in pooler) or {node.name for node in hidden} - set(service.store.get("shown", [])):
         # Nobody can tell which of these are a pooler's.
-        return [
-            session
-            for session in others
-            if session not in alike and (session["application"] or session["user"] not in logins)
-        ]
+        return [session for session in unlike if session["application"] or session["user"] not in logins]
     old = [
         session
         for session in alike
@@ -190,14 +192,27 @@ def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> li
     old.sort(key=lambda session: session["seconds"] or 0.0, reverse=True)
     matched = set(map(get_endpoint, sessions))
     relayed = [pair for node in hidden for pair in list_db_connections(node) if split(pair["local"]) not in matched]
-    return [session for session in others if session not in alike] + old[len(relayed) :]
+    return unlike + old[len(relayed) :]
 
 
-def _may_session_belong_to_node(node: Node, session: StoreSession, service: ServiceFacts) -> bool:
-    """Return whether ``session`` is the node's, or may be one that the node has opened since it was inspected."""
-    ends = get_local_endpoints(node)
-    if get_endpoint(session) in ends or session["address"] not in {address for address, _port in ends}:
-        return get_endpoint(session) in ends
+def _drop_sessions_of_nodes(
+    sessions: list[StoreSession], nodes: list[Node], service: ServiceFacts
+) -> list[StoreSession]:
+    """Return the ``sessions`` that no node has, and that none may have opened since it was inspected."""
+    ends = get_local_endpoints(*nodes)
+    nodes_by_address = group_by_key(
+        (address, node) for node in nodes for address in {address for address, _port in get_local_endpoints(node)}
+    )
+    return [
+        session
+        for session in sessions
+        if get_endpoint(session) not in ends
+        and not any(_may_have_opened(node, session, service) for node in nodes_by_address.get(session["address"], ()))
+    ]
+
+
+def _may_have_opened(node: Node, session: StoreSession, service: ServiceFacts) -> bool:
+    """Return whether a ``session`` from an address of the ``node`` may be newer than the look at that node."""
     if "at" in session:
         return not any(split(end)[1] == split(session["at"])[1] for end in node.process.connected_others)
     return may_session_postdate_snapshot(session, node, service.store)

@@ -65,7 +65,8 @@ def _find_pod_sessions(node: Node, store: StoreSnapshot) -> list[StoreSession]:
     pods = list_pod_addresses(node)
     sessions = [session for session in store["sessions"] if session["address"] and session["port"] is not None]
     if not pods or has_session_per_pod(node, sessions):
-        return [session for session in sessions if any(session["address"] in addresses for addresses in pods)]
+        of_pods = {address for addresses in pods for address in addresses}
+        return [session for session in sessions if session["address"] in of_pods]
     named: list[StoreSession] = list(select_sessions_matching_nodes(sessions, store["view"]["names"]))
     return named if len(named) >= len(pods) and _connects_directly(node, store) else []
 

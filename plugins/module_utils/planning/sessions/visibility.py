@@ -21,6 +21,7 @@ from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import StoreSession, describe_sessions
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
+from ..grouping import group_by_key
 from ..nodes import Node
 from ..plan_file import SavedPlan, get_saved_service_plan
 from ..service_plan import NodeVisibility, ServicePlan, StoreClientAddresses
@@ -82,26 +83,42 @@ def _is_string_list(value: object) -> bool:
     return isinstance(value, list) and all(isinstance(item, str) for item in value)
 
 
-def find_services_sharing_store(clients: Mapping[str, StoreClientAddresses], service: str) -> dict[str, list[str]]:
-    """Return the other services that may use the same store as ``service``, each with its nodes' addresses."""
-    own = clients[service]["store"] if service in clients else None
-    return {
-        name: client["addresses"]
-        for name, client in clients.items()
-        if name != service and (own is None or client["store"] is None or set(own) & set(client["store"]))
-    }
+class StoreNeighbours:
+    """Finds the other services at a service's store, among the ``clients`` that ``collect_store_clients`` gives."""
 
+    def __init__(self, clients: Mapping[str, StoreClientAddresses], stores: StoreSnapshots) -> None:
+        self._clients = clients
+        self._stores = stores
+        self._positions = {name: position for position, name in enumerate(clients)}
+        self._unread = [name for name, client in clients.items() if client["store"] is None]
+        self._by_address = group_by_key(
+            (address, name) for name, client in clients.items() for address in client["store"] or ()
+        )
 
-def find_possible_duplicate_services(clients: Mapping[str, StoreClientAddresses], service: str) -> list[str]:
-    """Return the other services at the same store that may really be ``service`` under another name.
+    def find_sharing_store(self, service: str) -> dict[str, list[str]]:
+        """Return the other services that may use the same store as ``service``, each with its nodes' addresses."""
+        view = (self._stores.get(service) or {}).get("view")
+        if view and view["kind"] == STORE:
+            return {}  # That store lists only the sessions of this service's database.
 
-    Their store was not read, and their keyspace is not known to differ.
-    """
-    if service not in clients:
-        return []
-    own = clients[service]["keyspace"]
-    unread = [name for name in find_services_sharing_store(clients, service) if clients[name]["store"] is None]
-    return [name for name in unread if not own or clients[name]["keyspace"] in (None, own)]
+        addresses = self._clients[service]["store"] if service in self._clients else None
+        if addresses is None:
+            names = list(self._clients)  # Its store was not read, and may be any.
+        else:
+            sharing = {name for address in addresses for name in self._by_address[address]}
+            names = sorted(sharing.union(self._unread), key=self._positions.__getitem__)
+        return {name: self._clients[name]["addresses"] for name in names if name != service}
+
+    def find_possible_duplicates(self, service: str) -> list[str]:
+        """Return the other services at the same store that may really be ``service`` under another name.
+
+        Their store was not read, and their keyspace is not known to differ.
+        """
+        if service not in self._clients:
+            return []
+        own = self._clients[service]["keyspace"]
+        unread = [name for name in self._unread if name != service]
+        return [name for name in unread if not own or self._clients[name]["keyspace"] in (None, own)]
 
 
 def note_services_of_unknown_keyspace(view: View, names: list[str]) -> Finding | None:
@@ -432,7 +449,8 @@ def list_nodes_seen_with_session(service: ServiceFacts) -> list[str]:
     were_former_seen = known and set(known) - set(service.node_names) <= set(seen)
     earlier = [name for name in recalled if name in seen or (name in renamed and were_former_seen)]
     now = [name for name, proof in get_node_visibility(service).items() if proof["sessions"]]
-    return [name for name in service.node_names if name in (*now, *earlier, *service.confirmed_down)]
+    with_session = {*now, *earlier, *service.confirmed_down}
+    return [name for name in service.node_names if name in with_session]
 
 
 def were_sessions_only_seen_earlier(service: ServiceFacts) -> bool:

@@ -60,7 +60,7 @@ def build_session_advice(
     others: list[StoreSession] = [
         {**session, "application": strip_pgbouncer_suffix(session["application"])}
         for session in named
-        if session not in nodes
+        if not select_sessions_matching_nodes([session], names)
     ]
     sentences = [
         _FIND_PROCESS_ADVICE,

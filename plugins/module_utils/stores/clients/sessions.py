@@ -63,21 +63,41 @@ class SeenSessions(TypedDict, total=False):
     """Only of PostgreSQL."""
 
 
-def sessions_of(
-    store: Store, ignore: list, looks: Sequence[HostSocketSnapshot], pooler: Pooler | None = None
-) -> SeenSessions:
-    """The sessions at ``store``, with those that only the ``looks`` at its hosts, or at its ``pooler``, show."""
+class StoreHosts:
+    """The ``looks`` at the hosts of all stores. Each store gets its own without a search through the others."""
+
+    def __init__(self, looks: Sequence[HostSocketSnapshot]) -> None:
+        self.poolers = [look for look in looks if look.get("pooler")]
+        self._looks = looks
+        self._failed: set[int] = set()
+        self._by_address: dict[str, set[int]] = {}
+        for position, look in enumerate(looks):
+            if not look["failed"]:
+                listening = [address for address, _port in map(split, look["listening"])]
+                for address in (*listening, *look["addresses"], look["address"]):
+                    self._by_address.setdefault(address, set()).add(position)
+            elif not look.get("pooler"):
+                self._failed.add(position)
+
+    def find(self, addresses: Sequence[str]) -> list[HostSocketSnapshot]:
+        """Return the looks that may be of a Cassandra with these ``addresses``. One that has failed may be of any."""
+        positions = self._failed.union(*(self._by_address.get(address, ()) for address in addresses))
+        return [self._looks[position] for position in sorted(positions)]
+
+
+def sessions_of(store: Store, ignore: list, store_hosts: StoreHosts, pooler: Pooler | None = None) -> SeenSessions:
+    """The sessions at ``store``, with those that only the looks at its hosts, or at its ``pooler``, show."""
     view = store.session_view()
     if view["complete"]:
         nowhere: View = {"kind": STORE, "addresses": [], "ports": [], "hosts": [], "unseen": []}
         seen: SeenSessions = {**_sorted_out(store.sessions(), ignore), "view": nowhere}
         seen["server"] = {**view.get("server", {}), "taken": stamp_now()}
-        return {**seen, **behind(pooler, seen, looks, [])} if pooler else seen
+        return {**seen, **behind(pooler, seen, store_hosts.poolers, [])} if pooler else seen
     addresses = sorted(spelled(address) for address in view["addresses"])
     place: View = {"addresses": addresses, "ports": view["ports"]}
     told = [{**session, "address": spelled(session["address"])} for session in store.sessions()]
     seen = _sorted_out(told, ignore)
-    looks = [look for look in looks if not (look.get("pooler") and look["failed"])]
+    looks = store_hosts.find(addresses)
     counting = [look for look in looks if _covered(look, place)]
     if not counting and not any(look["failed"] for look in looks):
         return {**seen, "view": {"kind": NODES, **place, "hosts": [], "unseen": []}}
@@ -91,7 +111,8 @@ def sessions_of(
 
 def _sorted_out(told: list, ignore: list) -> SeenSessions:
     ignored = [one for one in told if matches_any_user_and_app(one, ignore)]
-    return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
+    others = [one for one in told if not matches_any_user_and_app(one, ignore)]
+    return {"sessions": others, "ignore": ignore, "ignored": ignored}
 
 
 def behind(

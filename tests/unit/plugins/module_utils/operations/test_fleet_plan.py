@@ -59,6 +59,7 @@ def test_the_plan_asks_only_for_namespaces_that_timelock_has_and_in_check_mode_f
     monkeypatch.setattr(fleet_plan, "find_namespaces_of_services", lambda *_: ["orders", "unknown-to-timelock"])
     monkeypatch.setattr(fleet_plan, "plan_fleet", lambda *_: {})
     params = {**dict.fromkeys(fleet_plan.ARGUMENT_SPEC), "nodes": [], "stores": [], "fresh_timestamps": True}
+    params.update(playing=[], host_looks=[])
     fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)
     assert [call.args[0] for call in timelock.fresh_timestamp.call_args_list] == asked
     assert asked or not timelock.method_calls

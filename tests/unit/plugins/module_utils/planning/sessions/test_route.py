@@ -25,7 +25,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.me
     format_ignore_sessions_yaml,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import PgBouncerConnections
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import StoreHosts, sessions_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
@@ -87,7 +87,10 @@ def unreachable(_kvs, server, _database):
 def plan(
     members, sessions, *looks, ignore=(), server=None, store=None, console=unreachable, named=(), others=(), **settings
 ):
-    read = {**fleets.store(**(store or {})), **sessions_of(Postgres(sessions, server or {}), list(ignore), [])}
+    read = {
+        **fleets.store(**(store or {})),
+        **sessions_of(Postgres(sessions, server or {}), list(ignore), StoreHosts([])),
+    }
     asked = RouteTracingInputs(get_procedure(settings.get("direction", "migrate")), False, KVS, [], console)
     own = [Node.of(one) for one in members]
     read.update(trace_route_to_store(read, own, looks, asked))

@@ -11,6 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import (
+    StoreHosts,
     list_unconfirmed_gaps,
     sessions_of,
 )
@@ -65,7 +66,7 @@ def thrift(remote, number=1):
 
 
 def seen(told, *looks, ignore=()):
-    return sessions_of(Cluster(told), list(ignore), list(looks))
+    return sessions_of(Cluster(told), list(ignore), StoreHosts(list(looks)))
 
 
 def ends(found):
@@ -73,7 +74,7 @@ def ends(found):
 
 
 def test_a_store_that_tells_all_its_sessions_is_believed_alone():
-    found = sessions_of(Cluster([CQL], complete=True), [], [look(1, thrift("10.0.0.9:1"))])
+    found = sessions_of(Cluster([CQL], complete=True), [], StoreHosts([look(1, thrift("10.0.0.9:1"))]))
     assert (found["sessions"], found["view"]["kind"], found["view"]["hosts"]) == ([CQL], "store", [])
 
 
@@ -171,6 +172,6 @@ def test_what_was_not_looked_at_is_not_proved(monkeypatch, looks):
 
 @pytest.mark.parametrize(("address", "name"), [("10.0.1.2", "cas-9"), ("10.9.9.9", "10.0.1.2")])
 def test_the_word_for_a_lost_host_covers_only_the_node_that_has_its_address(address, name):
-    view = sessions_of(Cluster(), [], [look(1), look(9, address=address, failed="no route")])["view"]
+    view = sessions_of(Cluster(), [], StoreHosts([look(1), look(9, address=address, failed="no route")]))["view"]
     assert (view["lost_hosts"], view["lost_nodes"]) == (["cas-9"], [name]) and list_unconfirmed_gaps(view, [name]) == []
     assert list_unconfirmed_gaps(view, {"cas-9", "10.0.1.2"} - {name})

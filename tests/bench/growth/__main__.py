@@ -1,0 +1,90 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The processor time for each input that users can have much of, at its usual size and at ten times that.
+
+usage: python -m bench.growth [--only CASE] [--count COUNT] [--table FILE]
+"""
+
+from __future__ import annotations
+
+import argparse
+import gc
+import tempfile
+import time
+from pathlib import Path
+
+from bench.growth.cases import CASES, Case
+from bench.table import Budget, budgets, machine, tell
+
+MOST_FOR_TEN_TIMES = 15
+"""About ten times the time: a large input also fills the processor's caches, and Python collects more garbage."""
+LARGE_FLEET, MOST_FOR_LARGE_FLEET = 3000, 40
+_LEAST_SECONDS = 0.2
+
+_INTRODUCTION = """\
+## Large inputs
+
+`make benchgrowth` gives the product each input that users can have much of, at a usual size and at ten times that.
+`ONLY=sessions` measures one case. The figures are *processor time* of one process, in milliseconds. No node is called,
+and the stores and TimeLock are in memory, so no waiting is included. Each figure is the least of {count} measurements,
+and a short piece of work is repeated within each. A service has three nodes, unless the row counts them.
+
+| case | input | size | at that size | at ten times that | ratio |
+|---|---|---|---|---|---|"""
+_LIMITS = """\
+Two inputs cost more than in proportion:
+
+- *Services that share one Cassandra or one pooler.* The plan of each lists the addresses of all the others.
+- *Services of which `--limit` leaves out many.* Before AtlasDB 0.903.0, a note in each plan names those.
+
+Ansible's own work for each host and task is not measured here: see [one service](#one-service)."""
+
+
+def measure(case: Case, size: int, count: int) -> float:
+    """Return the least processor seconds that the work on an input of this ``size`` takes in ``count`` tries."""
+    with tempfile.TemporaryDirectory() as folder:
+        work = case.prepare(size, Path(folder))
+        tries = []
+        for _try in range(count):
+            gc.collect()
+            began = time.process_time()
+            repetitions = 0
+            while time.process_time() - began < _LEAST_SECONDS:
+                work()
+                repetitions += 1
+            tries.append((time.process_time() - began) / repetitions)
+    return min(tries)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="python -m bench.growth", description=__doc__.partition("\n")[0])
+    parser.add_argument("--only", choices=CASES, help="one case alone")
+    parser.add_argument("--count", type=int, default=3, help="measurements of each figure")
+    parser.add_argument("--table", type=Path, help="the page whose section gets the results")
+    options = parser.parse_args()
+
+    rows = []
+    figures = []
+    large_fleet = []
+    for name in [options.only] if options.only else CASES:
+        case = CASES[name]
+        usual = measure(case, case.usual, options.count)
+        tenfold = measure(case, 10 * case.usual, options.count)
+        times = f"{1000 * usual:,.1f} | {1000 * tenfold:,.1f} | {tenfold / usual:.1f}"
+        rows.append(f"| `{name}` | {case.what} | {case.usual:,} | {times} |")
+        print(rows[-1], flush=True)
+        figures.append(Budget(f"`{name}`: ten times the input", tenfold / usual, MOST_FOR_TEN_TIMES, "{:.1f}"))
+        if name == "services":
+            large = measure(case, LARGE_FLEET, options.count)
+            what = f"{LARGE_FLEET:,} services"
+            large_fleet = [f"{what} take {large:.1f} s, {large / usual:.0f} times as long as {case.usual}.", ""]
+            figures.append(Budget(f"{what} against {case.usual}", large / usual, MOST_FOR_LARGE_FLEET, "{:.1f}"))
+
+    introduction = _INTRODUCTION.format(count=options.count)
+    section = "\n".join([introduction, *rows, "", *large_fleet, _LIMITS, "", f"- Machine: {machine()}.", ""])
+    tell(section, budgets(*figures), options.table)
+
+
+if __name__ == "__main__":
+    main()
