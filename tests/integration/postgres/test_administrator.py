@@ -11,6 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.record import MAKE
 
+from support.databases.site_audit import build_site_audit
 from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
@@ -115,26 +116,6 @@ def test_an_audit_of_the_services_own_table_keeps_working_and_the_plan_names_it(
     assert database.run("TABLE audit") and has_run_as_administrator(database)
 
 
-def add_site_audit(database, insert_into="audit_log", condition="", function_owner="postgres", more="NULL"):
-    """Make a superuser's event trigger that gives each new table the site's audit trigger, and ``more``."""
-    database.run_as_superuser(
-        "CREATE TABLE audit_log (id serial, at timestamptz DEFAULT now(), who text, what text)",
-        "GRANT ALL ON audit_log, audit_log_id_seq TO PUBLIC; REVOKE TRIGGER ON audit_log FROM PUBLIC",
-        "CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
-        f" INSERT INTO {insert_into} (who, what) VALUES (session_user, to_jsonb(NEW)); RETURN NEW; END $$",
-        f"ALTER FUNCTION audit() OWNER TO {function_owner}",
-        "CREATE FUNCTION audit_new_tables() RETURNS event_trigger LANGUAGE plpgsql AS $$ DECLARE made text; BEGIN"
-        " FOR made IN SELECT object_identity FROM pg_event_trigger_ddl_commands() WHERE object_type = 'table' LOOP"
-        f"  EXECUTE format('CREATE TRIGGER audited AFTER UPDATE ON %s FOR EACH ROW {condition}"
-        "   EXECUTE PROCEDURE public.audit()', made);"
-        "  EXECUTE format('CREATE TRIGGER audited_too AFTER INSERT ON %s FOR EACH ROW"
-        f"   EXECUTE PROCEDURE public.audit()', made); {more};"
-        " END LOOP; END $$",
-        "CREATE EVENT TRIGGER auditing ON ddl_command_end WHEN TAG IN ('CREATE TABLE')"
-        " EXECUTE PROCEDURE audit_new_tables()",
-    )
-
-
 def list_plan_refusals(store):
     try:
         describe_store(store)
@@ -160,7 +141,7 @@ def add_column(default):
     ids=["plain", "qualified", "with a condition", "of no superuser", "with a default", "with a doubtful default"],
 )
 def test_the_audit_that_a_site_gives_every_table_works_with_an_administrators_login(database, opened, audit):
-    add_site_audit(database, **audit)
+    database.run_as_superuser(*build_site_audit(**audit))
     database.run(spy("unrelated()", "bool"))
     store = as_administrator(database, opened)
     assert list_plan_refusals(store) == []
@@ -179,7 +160,7 @@ def test_the_audit_that_a_site_gives_every_table_works_with_the_services_login(d
             f"CREATE ROLE {function_owner} ROLE {database.name}",
             f"REASSIGN OWNED BY {database.name} TO {function_owner}",
         )
-    add_site_audit(database, function_owner=function_owner)
+    database.run_as_superuser(*build_site_audit(function_owner=function_owner))
     store = opened(database.kvs)
     assert list_plan_refusals(store) == []
     store.note(Guard("one", store.take_lock({"run_id": "one"}, "orders", None).epoch), {}, True)
@@ -200,7 +181,7 @@ def test_the_audit_that_a_site_gives_every_table_works_with_the_services_login(d
     ids=["its function", "a function that it calls", "its table", "a table before its table", "a trigger on its table"],
 )
 def test_the_plan_refuses_an_audit_that_leads_into_code_of_the_service(database, opened, change, has_record):
-    add_site_audit(database)
+    database.run_as_superuser(*build_site_audit())
     if has_record:
         database.run(*MAKE)
     database.run_as_superuser("ALTER EVENT TRIGGER auditing DISABLE", change.format(database.name))
@@ -211,3 +192,18 @@ def test_the_plan_refuses_an_audit_that_leads_into_code_of_the_service(database,
     assert refusal.code == "kvs-rejected" and "trigger audit" in refusal.found
     assert refused(store.take_lock, {"run_id": "one"}, "orders", None).found == refusal.found
     assert database.dump() == before and not has_run_as_administrator(database)
+
+
+def test_the_audit_of_a_hosted_databases_administrator_works_with_the_login_of_a_fence(database, opened):
+    master, dba = f"{database.name}_master", f"{database.name}_dba"
+    database.run_as_superuser(
+        f"CREATE ROLE {master} CREATEROLE IN ROLE {database.name}",
+        f"CREATE ROLE {dba} LOGIN CREATEROLE PASSWORD '{database.password}'",
+        f"GRANT {database.name} TO {dba} WITH ADMIN OPTION",
+        *build_site_audit(function_owner=master),
+        f"ALTER TABLE audit_log OWNER TO {master}",
+    )
+    store = opened({**database.kvs, "user": dba, "service_user": database.name})
+    assert list_plan_refusals(store) == []
+    there_and_back(store, database.name)
+    assert database.run("SELECT DISTINCT who FROM audit_log") == [(dba,)]

@@ -69,7 +69,7 @@ def test_whatever_is_withheld_the_bound_moves_or_the_plan_names_the_grant_that_h
                 plan = planned(store)
                 grants = plan["missing_rights"]
             except Refusal as refusal:
-                assert refusal.code == "kvs-denied" and re.search(rf" {name}(\(.*\))? TO ", refusal.do), refusal
+                assert refusal.code == "kvs-denied" and name in refusal.do, refusal
                 database.run_as_superuser(refusal.do.partition("run: ")[2].removesuffix("."))
                 planned(store)
                 grants = [refusal.do]

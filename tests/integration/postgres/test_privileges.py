@@ -11,7 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Gua
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 from lab.hosts.fleet import SUDOERS
-from support.databases.documented_rights import PAGE, SCHEMA, STATEMENTS, taken_away
+from support.databases.documented_rights import MAKE_SCHEMAS, PAGE, STATEMENTS, taken_away
 from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
@@ -65,10 +65,10 @@ def test_without_any_one_of_them_the_plan_sees_it(bare, opened, number):
     assert bare.dump() == before
 
 
-def test_a_schema_that_was_made_beforehand_stands_for_the_right_to_make_one(bare, opened):
+def test_the_right_to_make_a_schema_stands_for_one_that_was_made_beforehand(bare, opened):
     bare.run_as_superuser(*STATEMENTS[:-1])
     assert refused(opened(bare.kvs).take_lock, HOLDER, "orders", None).code == "kvs-denied"
-    bare.run_as_superuser(SCHEMA)
+    bare.run_as_superuser(MAKE_SCHEMAS)
     store = opened(bare.kvs)
     assert look(store) == []
     assert store.take_lock(HOLDER, "orders", None).epoch == 1

@@ -11,8 +11,11 @@ import pytest
 import yaml
 
 from lab import playbooks
+from lab.postgres import SUPERUSER
+from support.databases.fence_logins import as_superuser
+from support.databases.site_audit import build_site_audit
 from support.faults.kills import kill_at
-from support.fleets.fleet import CASSANDRA, Fleet, fleet, lab
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, fleet, lab
 from support.machine import cassandra_here
 
 __all__ = ["lab"]
@@ -67,6 +70,29 @@ def test_resume_finishes_its_rename_and_abort_leads_back_to_the_old_namespace(la
         resumed, aborted = services.services
         namespaces = [yaml.safe_load(node.config_path.read_text())["atlasdb"]["namespace"] for node in services.nodes]
         assert namespaces == [f"{resumed.name}_shop"] * 2 + [aborted.name] * 2
+
+
+@pytest.mark.parametrize("release", [COMMITS["1.0.0"]], ids=["1.0.0"], indirect=True)
+@pytest.mark.parametrize("login", ["the service's", "an administrator's"])
+def test_resume_and_abort_finish_its_migration_in_a_database_that_audits_every_table(lab, tmp_path, release, login):
+    with fleet(lab, tmp_path, 2, 1, rate=2) as services:
+        services.set(timelock_waves=[2], timelock_quiet_seconds=1)
+        if login == "an administrator's":
+            services.set(atlasdb_kvs_overrides={"user": SUPERUSER, "password": lab.postgres.settings["password"]})
+        for service in services.services:
+            as_superuser(lab, service, *build_site_audit())
+            with _installed(release):
+                kill_at(services, str(release / "playbooks/migrate.yml"), "begin-invalidate", "--limit", service.name)
+
+        for recovery, service in zip(("resume.yml", "abort.yml"), services.services, strict=True):
+            audited = len(as_superuser(lab, service, "TABLE audit_log"))
+            run = services.play(recovery, "--limit", service.name)
+            assert run.ok, run.tail
+            assert 0 < audited < len(as_superuser(lab, service, "TABLE audit_log"))
+
+        services.await_more_timestamps()
+        assert [services.store(service)[0] for service in services.services] == [INVALIDATED, ACTIVE]
+        services.assert_clean()
 
 
 @pytest.mark.long("cassandra")

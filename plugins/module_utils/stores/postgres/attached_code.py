@@ -214,11 +214,11 @@ class _Search:
         return found
 
 
-def _words(source: str) -> list[str]:
-    """Return all that may be a name in the ``source``, also within its strings: they may be statements."""
-    bare = _BARE_NAME.findall(source)
+def _words(function_body: str) -> list[str]:
+    """Return all that may be a name in the ``function_body``, also within its strings: they may be statements."""
+    bare = _BARE_NAME.findall(function_body)
     folded = [word.encode().lower().decode() for word in bare]
-    quoted = [name.replace('""', '"') for name in _QUOTED_NAME.findall(source)]
+    quoted = [name.replace('""', '"') for name in _QUOTED_NAME.findall(function_body)]
     return sorted({*bare, *folded, *quoted})
 
 

@@ -381,14 +381,12 @@ class PostgresConnection:
         try:
             with patience(self._connection), self._connection.transaction():
                 self._connection.execute(PIN_PATH_SQL)
-                rows = self._connection.execute(
-                    "SELECT oid::regprocedure::text, has_function_privilege(oid, 'EXECUTE') FROM pg_proc"
-                    " WHERE proname = %s ORDER BY 1",
-                    (name,),
-                ).fetchall()
+                # This calls no function, since that may be the withheld one.
+                query = "SELECT oid::regprocedure::text, proacl IS NULL FROM pg_proc WHERE proname = %s ORDER BY 1"
+                rows = self._connection.execute(query, (name,)).fetchall()
         except psycopg.Error:
             return [name]
-        withheld = [as_one_line(signature) for signature, is_allowed in rows if not is_allowed]
+        withheld = [as_one_line(signature) for signature, is_open_to_all in rows if not is_open_to_all]
         return withheld if withheld and len(rows) > 1 else [name]
 
     def _told(self, reason: str) -> str:

@@ -12,7 +12,7 @@ PAGE = (Path(__file__).resolve().parents[4] / "docs/privileges.md").read_text(en
 STATEMENTS = re.search(r"## PostgreSQL\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
 CASSANDRA = re.search(r"## Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
 SINCE_4_0 = re.search(r"since Cassandra 4\.0 `(.*?)`", PAGE).group(1)
-SCHEMA = re.search(r"CREATE SCHEMA .*;", PAGE).group()
+MAKE_SCHEMAS = re.search(r"GRANT CREATE ON DATABASE .*;", PAGE).group()
 
 
 def taken_away(database: str) -> list[str]:
