@@ -131,9 +131,7 @@ class _Cutter:
     def _find_start(self, change: Change) -> int:
         old_depth = self._old.measure_next_depth(change.old_start)
         continues_block = self._new.measure_next_depth(change.new_start) > old_depth
-        # Git takes a hunk at line 1 for the start of the file, and one without old lines is named by the line before.
-        follows_only_line = change.old_start == self._length == 1
-        if not (continues_block or follows_only_line):
+        if not continues_block:
             return change.old_start
         position = bisect.bisect_left(self._anchors, change.old_start)
         return self._anchors[position - 1] if position else 0

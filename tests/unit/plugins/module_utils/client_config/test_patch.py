@@ -177,9 +177,21 @@ def test_a_patch_leaves_out_the_neighbours_that_may_be_secrets_and_that_it_can_d
 
 def test_a_hunk_whose_lines_recur_gets_context_until_it_fits_in_one_place(tmp_path):
     block = "  a: 1\n  b: 1\n  c: 1\n  d: 1\n  e: 1\n  f: 1\n  g: 1\n  h: 1\n"
-    old = f"z: 1\none:\n{block}two:\n{block}three: 1\n"
-    patch = patch_of(tmp_path, old, old.replace("  e: 1\n", "", 1))
+    old = f"z: 1\none:\n{block}two:\n{block}three: 1\nfour: 1\nfive: 1\nleader: {{}}\n"
+    patch = patch_of(tmp_path, old, old.replace("  e: 1\n", "", 1).replace("leader", "timelock"))
     assert apply(old.replace("  e: 1\n", "  e: 2\n", 1), patch) is None
+
+
+def test_a_block_that_returns_below_comments_gets_as_much_context_after_it_as_the_program_patch_needs(tmp_path):
+    start = "atlasdb:\n  a: 1\n  # One.\n  # Two.\n"
+    rest = "b: 1\nmotto: gatherer\nc: 1\nd: 1\n"
+    new = start + LEADER + rest
+    assert results(start + rest, patch_of(tmp_path, start + rest, new)) == [new, new]
+
+
+def test_a_file_of_one_line_gets_its_addition(tmp_path):
+    old = "motto: gatherer\n"
+    assert results(old, patch_of(tmp_path, old, old + RUNTIME)) == [old + RUNTIME] * 2
 
 
 def test_a_patch_that_only_adds_lines_after_a_password_does_not_apply_twice(tmp_path):
