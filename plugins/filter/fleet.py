@@ -55,6 +55,7 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..module_utils.snapshot import NodeSnapshot
 from ..module_utils.stored_command import read_command
+from ..module_utils.typed_values import is_count
 from ..plugin_utils.inventory.option_types import TYPED_OPTIONS, convert_option, read_option
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import add_task_variables, read_without_task
@@ -78,6 +79,7 @@ SERVICE_VARIABLES = (
     "timelock_accept_unproven",
     "timelock_accept_identity",
     "timelock_accept_start_risk",
+    "timelock_accept_jump",
     "timelock_ignore_sessions",
     "timelock_kvs_known_clients",
     "timelock_kvs_poolers",
@@ -179,6 +181,8 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
                 "accept_unproven": str(variables.get("timelock_accept_unproven") or ""),
                 "accept_identity": str(variables.get("timelock_accept_identity") or ""),
                 "accept_start_risk": str(variables.get("timelock_accept_start_risk") or ""),
+                "accept_jump": str(variables.get("timelock_accept_jump") or ""),
+                "reverse_margin": _read_reverse_margin(variables),
                 "confirmed_down": parse_node_names(variables.get("timelock_confirmed_down")),
                 "migration": str(variables.get("timelock_migration", "manual")),
                 "is_new": read_option(variables, "atlasdb_service_is_new"),
@@ -191,6 +195,12 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
             }
         )
     return nodes
+
+
+def _read_reverse_margin(variables: Mapping) -> int:
+    """Return timelock_reverse_margin; 0 if it is no number, which the check of the options refuses."""
+    margin = read_option(variables, "timelock_reverse_margin")
+    return margin if is_count(margin) else 0
 
 
 def _task_files(host: str, given: Mapping, hostvars: Mapping) -> FleetNode:

@@ -175,6 +175,10 @@ CODES = {
     "bound-out-of-range": (
         "AtlasDB does not issue such a number. Find out who wrote or set it, before you start or change anything."
     ),
+    "jump-too-large": (
+        "Check the number, and take no higher one than you need: see 'A safe number' in the manual. If the timestamps"
+        " may really have got that far, give the reason in timelock_accept_jump."
+    ),
     "bound-below-record": (
         "The store was reset to an older state. Start nothing, and see 'Somebody restored a backup' in the manual."
     ),

@@ -26,6 +26,7 @@ options:
     description:
       - The timestamp that the namespace must be above, such as RV(atlasdb.timelock.timestamp_info#module:bound), in
         decimal digits. It is a string, since a number could have been rounded on its way here.
+      - One that is too low corrupts the data. One that is far too high stalls AtlasDB's sweep, and cannot be undone.
       - A value that leaves no headroom is refused, because TimeLock could then issue no more timestamps in this
         namespace.
     type: str

@@ -26,7 +26,8 @@ description:
   - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   at_least:
-    description: The minimum of the new bound, in decimal digits.
+    description: The minimum of the new bound, in decimal digits. One that is too low corrupts the data. One that is far
+      too high stalls AtlasDB's sweep, and the module does not refuse it.
     type: str
     required: true
   raise_only:

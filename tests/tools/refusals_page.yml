@@ -206,6 +206,7 @@ The store:
   kvs-client-waiting: |
     A rollback or a task of yours was to open [a closed store](runbook.md#a-closed-store), but a process that started
     with a file for TimeLock still runs. It would migrate the store while embedded nodes serve. Nothing was changed.
+    *Plan, status:* such a process has written a timestamp above the bound into `_punch`, so the bound must be raised.
   kvs-session-open: |
     *Prepare, window; on Cassandra also plan.* [Somebody else uses the
     database](runbook.md#somebody-else-uses-the-database). If that is an AtlasDB client, it can still issue timestamps.
@@ -257,6 +258,9 @@ The bound:
     *Plan, window.* The bound is negative, not a 64-bit integer, or so large that a fast-forward would break TimeLock
     for good. Do not replace it with a lower number: only AtlasDB's maintainers can tell whether timestamps were issued
     from it.
+  jump-too-large: |
+    *Plan of a repair, or of a rollback with `timelock_lost`.* `timelock_highest_issued` is more than 10^14 above every
+    number that the run has read. [That jump](runbook.md#a-safe-number) would stall AtlasDB's sweep for two days or more.
   bound-below-record: |
     *Plan, window, status.* The bound is lower than one that a run has recorded. Embedded nodes would issue the
     timestamps in between again.
@@ -291,7 +295,8 @@ TimeLock:
     fails at every server.
   timelock-namespace-used: |
     TimeLock already has this namespace, and no record shows that it belongs to this service. If another service owns
-    it, their timestamps would be mixed.
+    it, their timestamps would be mixed. A record that may have come with [a copy](runbook.md#the-store-is-a-copy) shows
+    nothing.
   timelock-behind-backup: |
     *Plan, prepare, status.* The store is invalidated, but TimeLock lacks the namespace or would issue old timestamps.
     If TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost). If somebody invalidated the store

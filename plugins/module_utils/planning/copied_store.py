@@ -21,6 +21,7 @@ from ..run.journal import CHANGED, EFFECTS
 from ..stores.cassandra.row import RECORD_KEYSPACE, quoted
 from ..stores.postgres.record import SCHEMA
 from ..timelock.servers import in_common
+from .checks.jumps import BOTH_SIDES
 from .facts import ServiceFacts
 from .next_advice import NextCommandAdvice
 from .nodes import TIMELOCK, Node
@@ -169,11 +170,14 @@ def _advise(service: ServiceFacts) -> str:
         place, table = identity["schema"] or "", f"{SCHEMA}.record"
     key = f"{place}.{identity['table']}".replace("'", "''")
     effect = f"fast-forward the namespace {service.namespace}" if service.timelock_node_names else "raise the bound"
+    has_same_namespace = service.namespace in service.record.namespaces and service.uses_recorded_timelock_cluster
+    if service.timelock_node_names and has_same_namespace:
+        effect = "give the nodes a namespace of their own, and fast-forward that"
     return (
         f"Stop the nodes of {service.name}, and check that no other service uses this database. Delete the copied"
-        f" record (DELETE FROM {table} WHERE bound = '{key}';). Then {effect} far above"
-        f" {service.store_reading.highest}: see {_SECTION}. If it is no copy, and you moved the service here on"
-        " purpose, give that reason in timelock_accept_identity instead."
+        f" record (DELETE FROM {table} WHERE bound = '{key}';). Then {effect} to a safe number above"
+        f" {service.store_reading.highest}: see {_SECTION}. {BOTH_SIDES} If it is no copy, and you moved the service"
+        " here on purpose, give that reason in timelock_accept_identity instead."
     )
 
 

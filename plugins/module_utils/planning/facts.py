@@ -109,6 +109,9 @@ class OperatorRequest:
     """Whether NEW_SERVER_LIST is only to start the nodes that are down."""
     repair_action: str | None = None
     """The one of REPAIRS that is asked for."""
+    accept_jump: str | None = None
+    reverse_margin: int = 0
+    """How far above TimeLock's last timestamp a rollback sets the bound."""
     closes_store: bool = False
     """Whether the rehearsal is to leave the store closed."""
     limit: str = ""

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Callable, NamedTuple
 
-from ..bound import ACTIVE, LARGEST_BOUND
+from ..bound import ACTIVE, LEAP
 from ..findings import Finding
 from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
 from ..gate.starts import ELSEWHERE, list_nodes_that_may_run
@@ -507,7 +507,8 @@ def _build_rollback_command(service: ServiceFacts, lost_number: str | None = Non
     ``lost_number`` is given for a lost TimeLock: NUMBER_PLACEHOLDER, or empty where the record has what is needed.
     """
     lost_options = list_lost_timelock_options(lost_number)
-    highest = str(LARGEST_BOUND) if lost_number else lost_number
+    # The placeholder is planned as a number that is neither too low nor too high.
+    highest = str(service.store_reading.highest + LEAP) if lost_number else lost_number
     if not service.record.has_unfinished_run or service.state is ServiceState.JOINING:
         command = _build_command(service, "reverse.yml").with_options(*lost_options)
         return CandidateCommand(command, Choice(ROLL_BACK, highest_issued=highest))

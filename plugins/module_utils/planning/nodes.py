@@ -71,6 +71,8 @@ class FleetNode(TypedDict, total=False):
     accept_unproven: str
     accept_identity: str
     accept_start_risk: str
+    accept_jump: str
+    reverse_margin: int
     confirmed_down: list[str]
     migration: str
     is_new: bool

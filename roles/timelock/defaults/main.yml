@@ -49,6 +49,7 @@ timelock_accept_unproven: ""
 timelock_confirmed_down: []
 timelock_accept_identity: ""
 timelock_accept_start_risk: ""
+timelock_accept_jump: ""
 timelock_adopt_namespace: false
 timelock_take_over_run: ""
 timelock_release_lock: ""

@@ -93,7 +93,7 @@ argument_specs:
         default: ""
         description: With O(timelock_lost), a number at least as high as every timestamp that TimeLock ever issued to
           the service. You do not need it if the run can prove that no node ever was on TimeLock. A repair goes above
-          this number too.
+          this number too. One that is too low corrupts the data, and one that is far too high stalls AtlasDB's sweep.
 
   rename:
     short_description: Move a service to another namespace on TimeLock
@@ -142,8 +142,8 @@ argument_specs:
     description:
       - Every procedure begins with this plan, and reads these variables. Set them for all hosts.
       - O(timelock_adopt_namespace), O(timelock_accept_unproven), O(timelock_accept_identity),
-        O(timelock_accept_start_risk), O(timelock_ignore_sessions), O(timelock_kvs_known_clients) and
-        O(timelock_kvs_poolers) may instead be set for the group of one service.
+        O(timelock_accept_start_risk), O(timelock_accept_jump), O(timelock_ignore_sessions),
+        O(timelock_kvs_known_clients) and O(timelock_kvs_poolers) may instead be set for the group of one service.
     author: the atlasdb.timelock authors
     options:
       <<: [*migrate, *rehearse, *status, *reverse, *rename, *server_list, *release_lock]
@@ -390,11 +390,18 @@ argument_specs:
         description: The reason for going on although the plan predicts that a node will not start, such as V(a hook
           installs the new password). It waives no proof, but if you are wrong the service may stay down. Plan and
           report show each such finding with the reason.
+      timelock_accept_jump:
+        type: str
+        default: ""
+        version_added: 1.2.0
+        description: The reason for a O(timelock_highest_issued) that is more than 10^14 above every number that the run
+          has read (C(jump-too-large)). Such a jump stalls AtlasDB's targeted sweep for two days or more, and cannot be
+          undone. It lifts no other refusal.
       timelock_adopt_namespace:
         type: bool
         default: false
         description: Whether the service may use a namespace that already exists on TimeLock, although no record shows
-          that it belongs to this service.
+          that it belongs to this service. A repair needs it too, before it moves or records such a namespace.
       timelock_take_over_run:
         type: str
         default: ""

@@ -16,6 +16,7 @@ from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..procedure import get_procedure
 from ..service_state import ServiceState
+from .jumps import BOTH_SIDES
 from .rejoining import advise_on_node_left_held
 
 OLDER_STORE_ADVICE = "Nodes on TimeLock can keep running. See 'Somebody restored a backup' in the manual"
@@ -65,7 +66,7 @@ def advise_on_timelock_lost_in_rename(service: ServiceFacts) -> str | None:
         f"Stop every node of {service.name} first: a running node takes timestamps as soon as a TimeLock answers. Then "
         f"restore or replace TimeLock at the same addresses. Use timelock_fast_forward to raise both {left} and "
         f"{service.unfinished_rename_target} above every timestamp that either namespace has issued. For that number, "
-        "see 'TimeLock is lost' in the manual."
+        f"see 'TimeLock is lost' in the manual. {BOTH_SIDES}"
     )
 
 

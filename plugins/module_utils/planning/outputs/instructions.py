@@ -14,6 +14,7 @@ from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, Variable, format_command
 from ...refusal import TAKE_OVER_OPTION
 from ..action_plan import ACCEPT, RAISE, REPAIRS
+from ..checks.jumps import BOTH_SIDES
 from ..grouping import group_by_text
 from ..next_advice import STATUS_COMMAND, NextCommandAdvice
 from ..next_command import CONFIRMED_DOWN_OPTION, HIGHEST_ISSUED_OPTION, NUMBER_PLACEHOLDER, REPAIR_OPTION
@@ -160,7 +161,12 @@ def _describe_repair(command: PlaybookCommand, advice: NextCommandAdvice) -> str
         goal += " (this stops every node)"
     if advice.refusals:
         goal += " once that is fixed"
-    return f"First {', and '.join(first)}. Nothing can check that. Then, to {goal}" if first else f"To {goal}"
+    if not first:
+        return f"To {goal}"
+    warning = "Nothing can check that."
+    if command.get_value(HIGHEST_ISSUED_OPTION):
+        warning += f" {BOTH_SIDES}"
+    return f"First {', and '.join(first)}. {warning} Then, to {goal}"
 
 
 def _describe_alternative(command: PlaybookCommand, service: ServicePlan) -> str:
@@ -172,8 +178,8 @@ def _describe_alternative(command: PlaybookCommand, service: ServicePlan) -> str
     if command.get_value(HIGHEST_ISSUED_OPTION) == NUMBER_PLACEHOLDER:
         return (
             f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"
-            " 'TimeLock is lost' in the manual). Nothing can check it, and one that is too low corrupts the data."
-            f" Then, to {effect}"
+            " 'TimeLock is lost' in the manual). Nothing can check it."
+            f" {BOTH_SIDES} Then, to {effect}"
         )
     named = command.get_names(CONFIRMED_DOWN_OPTION)
     lost_hosts = service.view.get("lost_nodes", [])

@@ -14,6 +14,7 @@ from ..checks import (
     election_checks,
     fence,
     first_start,
+    jumps,
     manual_migration,
     node_checks,
     reach_checks,
@@ -71,6 +72,7 @@ CHECKS = (
     timestamp_source_checks.check_store_invalidated_for_timelock,
     timestamp_source_checks.check_no_timelock_nodes_mid_rollback,
     *TIMELOCK_CHECKS,
+    jumps.note_jump_to_namespace,
     fence.shuts_out_the_old_login,
     version_checks.check_client_server_compatible,
 )

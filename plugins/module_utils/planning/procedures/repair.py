@@ -30,7 +30,7 @@ from ..action_plan import (
     WAS_RESTORED,
     ActionPlan,
 )
-from ..checks import configuration_checks, election_checks, record_checks, second_service, store_checks
+from ..checks import configuration_checks, election_checks, jumps, record_checks, second_service, store_checks
 from ..checks.closed_store import find_unrecorded_invalidation
 from ..checks.manual_migration import CONFIRM_ADVICE, refuse_nodes_never_seen_running
 from ..checks.timestamp_source_checks import RESTART_ADVICE
@@ -42,7 +42,10 @@ from ..sessions.visibility import check_sessions_visible, list_nodes_seen_with_s
 from ..store_snapshot import is_locked_out
 
 UNSUITABLE = "repair-unsuitable"
-_NAME_NUMBER = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'A safe number' in the manual."
+_NAME_NUMBER = (
+    "Set timelock_highest_issued to a number that no timestamp exceeds: see 'A safe number' in the manual."
+    f" {jumps.BOTH_SIDES}"
+)
 
 
 def _get_named_number(service: ServiceFacts) -> int:
@@ -121,7 +124,13 @@ def _check_number(service: ServiceFacts) -> Findings:
     if problem := out_of_range(_choose_number(service) + 1):
         return [Refusal("bound-out-of-range", problem, _NAME_NUMBER)]
     vouched = build_accepted_risk_note("timelock_highest_issued", f"no timestamp has exceeded {named}")
-    return [vouched] if needs_number(service) else []
+    return [*([vouched] if needs_number(service) else []), *_check_jump(service)]
+
+
+def _check_jump(service: ServiceFacts) -> Findings:
+    if service.request.repair_action == ACCEPT or _has_node_on_timelock(service):
+        return []  # The namespace stays where it is, whatever number is named.
+    return jumps.check_jump(service, _choose_number(service), _get_named_number(service))
 
 
 def _check_raise(service: ServiceFacts, action_plan: ActionPlan) -> Findings:

@@ -21,6 +21,7 @@ from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
 from ..checks import (
     election_checks,
     fence,
+    jumps,
     rejoining,
     store_checks,
     timelock_checks,
@@ -326,7 +327,23 @@ def _number(service: ServiceFacts) -> list:
     return [build_accepted_risk_note("timelock_lost", f"TimeLock never issued a timestamp above {number}")]
 
 
-_NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the manual."
+def check_jump(service: ServiceFacts, course: ActionPlan) -> Findings:
+    """Return what a far jump of the bound costs, and refuse a number for a lost TimeLock that is far too high."""
+    if course.todo != ROLL_BACK or service.store_state is None or service.is_restored_by(course):
+        return []
+    if not service.request.rolls_back_without_timelock:
+        return jumps.check_jump(service, (service.fresh_timestamp or 0) + service.request.reverse_margin)
+    try:
+        named = parse_number(highest_issued(service) or "", "")
+    except ValueError:
+        return []  # _number refuses that.
+    return [] if out_of_range(named) else jumps.check_jump(service, named + service.request.reverse_margin, named)
+
+
+_NAME_IT = (
+    "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the manual."
+    f" {jumps.BOTH_SIDES}"
+)
 _NO_CLIENT_LEFT = "no forgotten client waits for TimeLock. It would get old timestamps once a new TimeLock answers."
 _ASK_IT = (
     "Leave out timelock_lost. If TimeLock has lost data, fast-forward it above timelock_highest_issued first: see "
@@ -359,5 +376,6 @@ CHECKS = (
     check_one_election,
     election_checks.check_nodes_can_elect,
     timelock,
+    check_jump,
     fence.lets_the_old_login_in,
 )

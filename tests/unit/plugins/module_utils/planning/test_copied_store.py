@@ -53,7 +53,7 @@ def test_a_copy_of_a_migrated_store_is_named_and_no_advice_comes_from_its_record
     assert (status["codes"], status["do"], status["alarming"]) == (["store-copied"], "see store-copied", True)
     assert not (status["then"] or status["otherwise"] or status["start"]) and status["last_run"] == "none"
     effect = "fast-forward the namespace orders" if states == ON_TIMELOCK else "raise the bound"
-    assert words in screen and f"{effect} far above 7000000" in screen
+    assert words in screen and f"{effect} to a safe number above 7000000" in screen
     assert "shop-1" not in screen and "live" not in screen
 
 
