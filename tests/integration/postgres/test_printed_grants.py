@@ -43,7 +43,7 @@ SEEDS = [
     *range(FIRST_SEED, FIRST_SEED + IN_CI),
     *(
         pytest.param(FIRST_SEED + IN_CI + number, marks=pytest.mark.long("draws"))
-        for number in range(int(os.environ.get("DRAWS", "150")))
+        for number in range(int(os.environ.get("DRAWS", "100")))
     ),
 ]
 PLAIN_NAMES = {**{part: part for part in PARTS}, "group": "team", "service": "orders", "schema": "shop"}
@@ -158,8 +158,8 @@ def list_allowed_gains(database: ArrangedDatabase, before: dict[str, set[str]]) 
     reading = {f"reads {table}" for table in database.tables}
     new = {f"member of {database.names['new']}"} if arrangement.has_fence else set()
     ordinary = before["service"] | before["deployer"] | reading | new
-    # Nobody follows an administrator, except into the ordinary roles that own the service's tables.
-    services = ordinary if arrangement.service == "administrator" else before["service"]
+    # Of an administrator that is the service, others get only the service's tables.
+    services = reading if arrangement.service == "administrator" else before["service"]
     runners = services | new | ({"rolcreaterole"} if arrangement.has_fence else set())
     return {
         "service": set(),

@@ -13,34 +13,39 @@ from __future__ import annotations
 from .driver import Cursor
 from .roles import Catalog, Remedy, Role, Schema, Table
 
-_DATA_PRIVILEGES = ("SELECT", "INSERT", "UPDATE", "DELETE")
+_DATA_PRIVILEGES = ("SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE")
 
 
-def list_missing_use(cursor: Cursor, schema_name: str | None, old_login: str, looker_login: str) -> list[str]:
+def list_missing_use(
+    cursor: Cursor, schema_name: str | None, timestamp_table: str, old_login: str, looker_login: str
+) -> list[str]:
     """See Store.missing_use. The ``cursor`` is the new login's."""
     catalog = Catalog(cursor)
     schema, old = catalog.find_schema(schema_name), catalog.find_acting_role(old_login)
-    looker = catalog.find_role(looker_login)
+    # The plan refuses a fence that a login of the service is to put up.
+    is_the_services = looker_login in (old_login, catalog.own_login().name)
+    looker = None if is_the_services else catalog.find_role(looker_login)
     if schema is None or old is None:
         return []
-    succession = _Succession(catalog, schema, old, looker)
+    succession = _Succession(catalog, schema, timestamp_table, old, looker)
     succession.get_tables()
-    # The plan refuses a fence that a login of the service is to put up.
-    if looker and looker.name not in (old_login, succession.login.name):
+    if looker:
         succession.show_sessions_to(looker)
     return succession.remedy.statements
 
 
 class _Succession:
-    """Collects what the connected ``login`` needs to follow the role ``old`` in the ``schema``."""
+    """Collects what the connected login needs to follow the role ``old`` in the ``schema``."""
 
-    def __init__(self, catalog: Catalog, schema: Schema, old: Role, looker: Role | None) -> None:
+    def __init__(self, catalog: Catalog, schema: Schema, timestamp_table: str, old: Role, looker: Role | None) -> None:
         self._catalog = catalog
         self._schema = schema
+        self._bound_owners = [table.owner for table in catalog.list_tables(schema, timestamp_table)]
+        self._has_prefix = timestamp_table != "_timestamp"
         self._old = old
         self._looker = looker
         self._new = catalog.own_role()
-        self.login = catalog.own_login()
+        self._login = catalog.own_login()
         self.remedy = Remedy(catalog)
 
     def get_tables(self) -> None:
@@ -52,8 +57,8 @@ class _Succession:
         lacks_schema = catalog.list_lacking([self._new], self._schema, "USAGE", "CREATE")
         if not lacking and not lacks_schema and catalog.has_rights_of(self._old, self._new):
             return
-        may_join = not self._old.is_administrator and not catalog.is_member(self._old, self.login)
-        if may_join or catalog.is_member(self.login, self._old):
+        may_join = not self._old.is_administrator and not catalog.is_member(self._old, self._login)
+        if may_join or catalog.is_member(self._login, self._old):
             self._act_as_old_role(tables)
         else:
             self._take_tables(lacking, lacks_schema)
@@ -61,14 +66,23 @@ class _Succession:
     def show_sessions_to(self, looker: Role) -> None:
         """Let the ``looker`` see where the new login connects from."""
         catalog = self._catalog
-        (statistics,) = filter(None, [catalog.find_role("pg_read_all_stats")])
-        if catalog.has_rights_of(looker, self.login) or catalog.has_rights_of(looker, statistics):
+        statistics = catalog.find_role("pg_read_all_stats")
+        if not statistics or catalog.has_rights_of(looker, statistics) or catalog.has_rights_of(looker, self._login):
             return
-        may_join = not self.login.is_administrator and not catalog.is_member(self.login, looker)
-        self.remedy.join(looker, self.login if may_join else statistics)
+        may_join = not self._login.is_administrator and not catalog.is_member(self._login, looker)
+        self.remedy.join(looker, self._login if may_join else statistics)
 
     def _is_lacking(self, table: Table) -> bool:
-        return self._is_owned_by_old_role(table) or bool(self._list_lacking_privileges(table))
+        return self._must_own(table) or bool(self._list_lacking_privileges(table))
+
+    def _must_own(self, table: Table) -> bool:
+        if not self._is_owned_by_old_role(table):
+            return False
+        if not self._old.is_administrator:
+            return True
+        # An administrator has the rights of other services too, whose tables may be in the same schema.
+        is_own_metadata = table.name == "_metadata" and not self._has_prefix
+        return table.owner in (self._old.oid, *self._bound_owners) or is_own_metadata
 
     def _is_owned_by_old_role(self, table: Table) -> bool:
         return self._catalog.has_rights_of(self._old, self._catalog.role(table.owner))
@@ -80,7 +94,7 @@ class _Succession:
 
     def _act_as_old_role(self, tables: list[Table]) -> None:
         """Let the new login do just what the old one does. What it makes then belongs to the old role."""
-        catalog, login, old = self._catalog, self.login, self._old
+        catalog, login, old = self._catalog, self._login, self._old
         if not catalog.may_become(login, old):
             self.remedy.add(f"GRANT {old.quoted} TO {login.quoted}")
         if catalog.read_default_role(login.name) != old.name:
@@ -93,15 +107,14 @@ class _Succession:
     def _take_tables(self, tables: list[Table], schema_privileges: list[str]) -> None:
         """Give the new login these ``tables``, and nothing else of an old one that is an administrator."""
         catalog, new = self._catalog, self._new
-        if not catalog.has_rights_of(self._old, new):
-            self.remedy.join(self._old, new)
+        # The service may go back to the old login, and the run must be able to alter the timestamp table.
+        for role in filter(None, (self._old, None if new.is_administrator else self._looker)):
+            if not catalog.has_rights_of(role, new) and not catalog.is_member(new, role):
+                self.remedy.join(role, new)
         for privilege in schema_privileges:  # One by one, since a change of owner asks for CREATE alone.
             self.remedy.grant([privilege], self._schema, new)
         for table in tables:
-            owner = catalog.role(table.owner)
-            if not self._is_owned_by_old_role(table):
-                self.remedy.grant(self._list_lacking_privileges(table), table, new)
-            elif owner.is_administrator or owner == self._looker or catalog.is_member(owner, new):
+            if self._must_own(table):
                 self.remedy.hand_over(table, new)
             else:
-                self.remedy.join(new, owner)
+                self.remedy.grant(self._list_lacking_privileges(table), table, new)

@@ -49,6 +49,8 @@ def _choose_owner(catalog: Catalog, owner: Role, own_role: Role, service: Role) 
     if service == own_role:
         # An administrator passes for the service if the service's login is encrypted. The owner may be the real one.
         return owner if own_role.is_administrator and may_join(owner) else own_role
+    if service.is_administrator:
+        return own_role
     if may_join(owner) and catalog.has_rights_of(service, owner):
         return owner
     return service if may_join(service) else own_role

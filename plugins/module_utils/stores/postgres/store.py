@@ -327,7 +327,7 @@ class PostgresStore(Store):
         def look(cursor, place: Place) -> list:
             # A login that may not use the schema does not find the table.
             schema = place.schema or postgres_table.find(cursor, self._table, old, self._search_path).schema
-            return list_missing_use(cursor, schema, old, looker)
+            return list_missing_use(cursor, schema, self._table, old, looker)
 
         return self._read_at_place(look)
 
