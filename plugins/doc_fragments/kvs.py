@@ -158,7 +158,7 @@ notes:
     C(atlasdb_timelock) in the database.
   - On Cassandra the login needs C(SELECT) and C(MODIFY) on the timestamp table, and C(CREATE) for the keyspace
     C(atlasdb_timelock) and its own table there.
-  - A missing privilege is reported with the C(GRANT) statement that gives it.
+  - A missing privilege is reported with the statement that gives it.
 """
 
     IGNORE_SESSIONS: str = f"options:{_IGNORE_SESSIONS}"

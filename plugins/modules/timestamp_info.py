@@ -178,7 +178,7 @@ missing_rights:
   returned: success
   type: list
   elements: str
-  sample: [GRANT CREATE ON DATABASE orders TO orders]
+  sample: [ALTER TABLE public._timestamp OWNER TO orders]
 record_at_risk:
   description:
     - The risk that the record of runs is lost while the service's data survives. C(found) gives the cause, and C(do)

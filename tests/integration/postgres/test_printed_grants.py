@@ -5,8 +5,8 @@
 """The statements that refusals print work as printed, and give nobody more than a run needs.
 
 Each case draws who owns the database, the schema and the tables, who logs in, and their names. The administrator who
-runs the statements is a superuser, or that of a hosted database. LAB_POSTGRES may name the folder of another
-PostgreSQL's programs.
+runs the statements is a superuser, or that of a hosted database. Roles have changed with version 16,
+so Debian's server is tried too. LAB_POSTGRES may name the folder of another PostgreSQL's programs instead.
 """
 
 from __future__ import annotations
@@ -38,12 +38,12 @@ from support.fleets.fleet import wait_for
 RUN = "As a database administrator, run: "
 RUN_AS_OWNER = "As the owner of the database, run: "
 FIRST_SEED = int(os.environ["FIRST_SEED"])
-IN_CI = 24
+IN_CI = 12
 SEEDS = [
     *range(FIRST_SEED, FIRST_SEED + IN_CI),
     *(
         pytest.param(FIRST_SEED + IN_CI + number, marks=pytest.mark.long("draws"))
-        for number in range(int(os.environ.get("DRAWS", "100")))
+        for number in range(int(os.environ.get("DRAWS", "60")))
     ),
 ]
 PLAIN_NAMES = {**{part: part for part in PARTS}, "group": "team", "service": "orders", "schema": "shop"}
@@ -62,14 +62,24 @@ SELECT rolname, ARRAY(
         AND has_table_privilege(r.oid, c.oid, 'SELECT')
 ) FROM pg_roles r WHERE oid >= 16384 OR rolsuper
 """
+ORIGINS = ["the named one"] if "LAB_POSTGRES" in os.environ else ["the wheel's", "Debian's"]
 
 
-@pytest.fixture(scope="module")
-def server():
+def find_programs(origin: str) -> Path | None:
+    if origin == "the wheel's":
+        return None
+    if origin == "the named one":
+        return Path(os.environ["LAB_POSTGRES"])
+    return min(Path("/usr/lib/postgresql").glob("*/bin"), default=None) or pytest.skip("needs Debian's postgresql")
+
+
+@pytest.fixture(scope="module", params=ORIGINS)
+def server(request):
     """A server of its own, since the advice depends on all of a server's roles."""
-    folder, programs = Path(tempfile.mkdtemp(prefix="pg-")), os.environ.get("LAB_POSTGRES")
+    programs = find_programs(request.param)
+    folder = Path(tempfile.mkdtemp(prefix="pg-"))
     folder.chmod(0o755)
-    made = Postgres(folder, {}, Path(programs) if programs else None)
+    made = Postgres(folder, {}, programs)
     try:
         made.create(100)
         made.start()

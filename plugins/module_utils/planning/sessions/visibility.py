@@ -510,7 +510,7 @@ _SAME_ROUTE_ADVICE = (
 )
 _NO_SESSION_ADVICE = {
     STORE: "Correct hosts, port and database in atlasdb_kvs_overrides. If they are right, and that variable sets a "
-    "user, GRANT pg_read_all_stats to that user.",
+    "user that is not the service's, GRANT pg_read_all_stats to that user.",
     HOSTS: "Put the machines on which Cassandra itself runs into cassandra_nodes, and correct the store's address.",
     NODES: "Correct the store's address, or name Cassandra's hosts in cassandra_nodes.",
 }
