@@ -8,7 +8,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils.procedures.arguments import collect_database_host_sockets, gather_readings, gather_step_arguments
+from ..module_utils.procedures.arguments import (
+    RoleSettings,
+    collect_database_host_sockets,
+    gather_readings,
+    gather_step_arguments,
+)
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
@@ -29,8 +34,9 @@ class ActionModule(OperationAction):
             hostvars, names = task_vars["hostvars"], known.get("nodes", ())
             nodes: list[Any] = [hostvars.raw_get(name) if name in hostvars else {} for name in names]
             adopts = all(name in hostvars and read_option(hostvars[name], "timelock_adopt_namespace") for name in names)
-            readings = gather_readings({"adopt_namespace": adopts, **known}, nodes) if nodes else None
-            return handover_step(options, self.caller(task_vars), readings)
+            settings: RoleSettings = {"adopt_namespace": adopts}
+            settings.update(known)
+            return handover_step(options, self.caller(task_vars), gather_readings(settings, nodes) if nodes else None)
         if not isinstance(task_vars.get("timelock_settings"), dict):
             do = "Set the module's option 'known', or run one of the collection's playbooks."
             return Refusal("inventory-vars-invalid", "handover_step was called outside a run.", do).result()

@@ -45,7 +45,10 @@ def list_waiting_nodes(service: ServiceFacts) -> list[Node]:
 
 def find_punches_of_waiting_nodes(service: ServiceFacts, history: PunchHistory, punches: Punches) -> Punches:
     """Return those of the ``punches`` that waiting nodes have written into a closed store; none for another store."""
-    may_have_asked_timelock = service.namespace in service.timelock.namespaces or service.timelock.refusals
+    # A node that has missed a rename waits with the old namespace.
+    namespaces = {*service.record.namespaces, *(node.namespace for node in service.readable_nodes)}
+    listed = namespaces.intersection(service.timelock.namespaces)
+    may_have_asked_timelock = listed or service.timelock.refusals
     if not (may_have_asked_timelock and was_timelock_blocked_since_rollback(service)):
         return []
 
@@ -55,9 +58,10 @@ def find_punches_of_waiting_nodes(service: ServiceFacts, history: PunchHistory, 
         since = min(_list_clocks(history)) - 1000 * max(node.up_for or 0.0 for node in waiting)
         found += _find_of_waiting_processes(service, punches, slow, since)
 
-    if (fresh := service.fresh_timestamp) is not None:
+    fresh = [service.timelock.get_fresh_timestamp(namespace) or 0 for namespace in listed]
+    if fresh and all(fresh):
         # The plan has asked TimeLock after it read the punches.
-        found = [punch for punch in found if punch["timestamp"] < fresh]
+        found = [punch for punch in found if punch["timestamp"] < max(fresh)]
     if _is_block_in_order(service, punches):
         # Idle embedded nodes are as slow. Their punches stay, so that the checks can compare them with earlier ones.
         return [punch for punch in found if not _is_in_current_block(service, punch)]

@@ -10,7 +10,8 @@ import pytest
 
 from histories.backups import CLOSING, STATUS
 from histories.controller import simulating
-from histories.history import Event, History
+from histories.history import Command, Event, History
+from histories.known import RENAME, killed
 from histories.simulation import Simulation
 from histories.world import BLOCK, CLOSED, CONFIG, INVALIDATED, SERVICE
 
@@ -83,6 +84,34 @@ def test_the_status_names_the_waiting_node_and_its_advice_leads_to_a_migration(c
             simulation.type(offer.command)
     simulation.type("migrate.yml -e timelock_adopt_namespace=true")
     assert world.store == INVALIDATED, simulation.screen.text
+
+
+def wait_after_failed_migration():
+    """That migration has put TimeLock above the bound of its day, and so beyond what the rollback had skipped."""
+    simulation = Simulation(History((), waits=True))
+    simulation.replay([Command("migrate.yml"), Command("reverse.yml"), killed("migrate.yml", "invalidate")])
+    simulation.type("abort.yml")
+    restart_with(simulation.world, simulation.world.chart[SERVICE])
+    return simulation
+
+
+def wait_with_namespace_from_before_rename():
+    simulation = Simulation(History((), waits=True))
+    for command in ("migrate.yml", RENAME, "reverse.yml"):
+        simulation.type(command)
+    restart_with(simulation.world, simulation.world.chart[SERVICE])
+    return simulation
+
+
+@pytest.mark.parametrize("status", ["status.yml", STATUS])
+@pytest.mark.parametrize("tell", [wait_after_failed_migration, wait_with_namespace_from_before_rename])
+def test_a_node_that_waits_outside_the_range_that_a_rollback_has_skipped_raises_no_alarm(tell, status):
+    simulation = tell()
+    for _look in range(2):
+        simulation.world.pass_time(1200)
+        simulation.type(status)
+        assert not re.search(ALARMS, simulation.screen.text), simulation.screen.text
+        assert "orders-3 waits, and does not serve" in simulation.screen.text
 
 
 @pytest.mark.parametrize("has_waiting_node", [True, False])

@@ -12,7 +12,7 @@ import pytest
 from lab import by_hand
 from lab.layout import write_whole
 from support.faults import failed_starts
-from support.fleets.fleet import fleet, lab, wait_for
+from support.fleets.fleet import fleet, lab, new_lab, wait_for
 
 __all__ = ["lab"]
 
@@ -90,3 +90,26 @@ def test_a_second_node_that_waits_fails_the_run_with_the_cause_from_its_log(lab,
         assert "Could not contact the TimeLock Server" in service["end"]["failure"]["found"], run.tail
         assert str(second.log_path) in service["end"]["failure"]["found"]
         services.assert_clean()
+
+
+def test_a_node_that_waits_beside_serving_ones_raises_no_alarm_after_a_restart_of_timelock(tmp_path):
+    with new_lab(tmp_path / "lab") as own, fleet(own, tmp_path / "fleet", 3, names_health=False) as services:
+        node = services.nodes[-1]
+        assert services.play("rehearse.yml", "-e", "timelock_rehearse_closes_store=true").ok
+        store = by_hand.store(own, node.service.name)
+        store.punch(store.bound() - 1000, seconds_ago=1800)
+        by_hand.fresh_timestamp(own, node.service.name)
+        own.timelock.stop()
+        own.timelock.start()
+        assert by_hand.fresh_timestamp(own, node.service.name) > 1_000_000
+        node.stop()
+        by_hand.switch_to_timelock(own, node)
+        initialize_async(node)
+        node.start()
+        wait_for(lambda: "Failed to initialize" in node.log(), "it waits")
+
+        run, _plan, status = read_status(services, "-e", "timelock_fresh=true")
+        assert (status["up"], status["conditions"]) == ("2/3", {node.name: "waiting"}), run.tail
+        assert set(status["codes"]) == {"config-mixed-active", "timelock-namespace-used"}, run.tail
+        assert f"{node.name} waits, and does not serve" in " ".join(run.said()), run.tail
+        services.await_more_timestamps()

@@ -164,6 +164,35 @@ def _lost(number: int) -> tuple[str, ...]:
     return "-e", "timelock_lost=true", "-e", f"timelock_highest_issued={number}"
 
 
+@pytest.mark.refuses("jump-too-large")
+@pytest.mark.long("faults")
+def test_the_reason_for_a_far_jump_stays_in_the_printed_command_and_is_not_asked_for_twice(tmp_path):
+    reason = "timelock_accept_jump=\"the team's logs show $it\""
+    with new_lab(tmp_path / "lab") as own, fleet(own, tmp_path / "fleet", 1) as services:
+        (service,) = services.services
+        services.migrate()
+        _lose_timelock(own)
+        services.set(**IMPATIENT)
+        reasons = services.refused(*_lost(10**15), playbook="reverse.yml").reasons
+        assert any("jump-too-large" in one and "about 20 days" in one for one in reasons), reasons
+
+        interrupted = services.begin("reverse.yml", *_lost(10**15), "-e", reason, breakpoints=("begin-quiet_stop",))
+        interrupted.wait_at("begin-quiet_stop")
+        interrupted.process.terminate()
+        command = interrupted.wait().commands[0]
+        assert "resume.yml" in command and "timelock_accept_jump" in command, interrupted.tail
+        checked = services.type(f"{command} --check")
+        assert checked.ok and "targeted sweep stands still" in " ".join(checked.said()), checked.tail
+
+        # The status knows nothing of that call, and the number is on record.
+        status = services.play("status.yml")
+        (command,) = re.findall(r"ansible-playbook .*resume.yml .*highest_issued=1000000000000000.*", status.output)
+        assert "timelock_accept_jump" not in command
+        resumed = services.type(command)
+        assert resumed.ok and services.store(service)[1] > 10**15, resumed.tail
+        services.assert_as_before()
+
+
 @pytest.mark.refuses("reverse-timelock-lost")
 @pytest.mark.long("faults")
 def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_operator_names(tmp_path):
