@@ -197,6 +197,8 @@ def mask_known_and_likely_secrets(text: str, secrets: Iterable[str]) -> str:
 def mask_known_secrets(text: str, secrets: Iterable[str]) -> str:
     """Return ``text`` with each occurrence of the given ``secrets`` masked."""
     for secret in sorted(filter(None, secrets), key=len, reverse=True):
+        if secret not in text:
+            continue  # Python keeps only some hundred compiled patterns, and would compile each anew for each text.
         pattern = (
             re.escape(secret) if len(secret) >= _MIN_SUBSTRING_LENGTH else rf"(?<![^\W_]){re.escape(secret)}(?![^\W_])"
         )

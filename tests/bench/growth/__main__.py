@@ -33,12 +33,15 @@ and a short piece of work is repeated within each. A service has three nodes, un
 | case | input | size | at that size | at ten times that | ratio |
 |---|---|---|---|---|---|"""
 _LIMITS = """\
-Two inputs cost more than in proportion:
+These inputs cost more than in proportion:
 
 - *Services that share one Cassandra or one pooler.* The plan of each lists the addresses of all the others.
 - *Services of which `--limit` leaves out many.* Before AtlasDB 0.903.0, a note in each plan names those.
+- *Nodes of one service that cannot be reached.* To ask for the fewest confirmations, the advice plans once for each.
+- *A long leader block.* Every node has the list of all nodes, so the input itself grows with their square.
 
-Ansible's own work for each host and task is not measured here: see [one service](#one-service)."""
+The case `hosts` includes Ansible's merging of variables, which lists the play's hosts anew for each host. Ansible's
+work for each task is not measured here: see [one service](#one-service)."""
 
 
 def measure(case: Case, size: int, count: int) -> float:
