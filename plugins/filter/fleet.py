@@ -44,6 +44,7 @@ from ..module_utils.procedures.arguments import collect_socket_snapshots
 from ..module_utils.procedures.results import select_registered_results
 from ..module_utils.procedures.table import (
     choose_service_procedures,
+    get_planned_step_title,
     get_playbook_name,
     get_procedure_attributes,
     get_task_file_and_step_titles,
@@ -439,6 +440,7 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
     terminal = verdict.Terminal(
         _build_own_command(playbook, called_with or {}), build_playbook_command, format_command_hint,
         describe_options_to_add(), lambda service: _text(_Readable(seen[service.coordinator]), "timelock_rename_to"),
+        get_planned_step_title,
     )  # fmt: skip
     return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
 

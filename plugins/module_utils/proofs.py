@@ -130,16 +130,20 @@ def describe(holder: Mapping[str, Any] | None) -> str:
     )
 
 
-_MEANINGS = {
-    "hold": "that it cannot start",
-    "process": "that its process is gone",
-    SESSIONS: "that no client is connected to its store",
-    KVS_SOCKETS: "that it has no connection to the store",
+_CLAIMS = {
+    "hold": "{} cannot start",
+    "process": "the process of {} is gone",
+    SESSIONS: "no client is connected to the store",
+    KVS_SOCKETS: "{} has no connection to the store",
+    CONFIGURED: "{} has its new configuration",
+    "serving": "{} serves",
+    "timelock": "TimeLock's counter was read",
 }
 
 
 def name_of(proof: Mapping[str, Any]) -> str:
-    """Return what a message calls the ``proof``."""
-    kind = str(proof.get("kind"))
-    meaning = f" ({_MEANINGS[kind]})" if kind in _MEANINGS else ""
-    return f"The check '{kind}' of {proof.get('node') or 'the service'}{meaning}"
+    """Return what a message calls the ``proof``. Its kind is there for those who pass proofs in tasks of their own."""
+    kind, subject = str(proof.get("kind")), proof.get("node") or "the service"
+    if kind not in _CLAIMS:
+        return f"The proof '{kind}' of {subject}"
+    return f"The proof that {_CLAIMS[kind].format(subject)} ('{kind}')"

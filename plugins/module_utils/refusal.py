@@ -272,8 +272,7 @@ CODES = {
     ),
     "fence-open": "Find what enables the old login again or keeps its sessions open, and stop it.",
     "probe-blind": (
-        "Correct atlasdb_service_manager, atlasdb_service_unit, atlasdb_service_ports or the store's address. The run"
-        " must detect the node while it runs, to prove later that it has stopped."
+        "Correct atlasdb_service_manager, and atlasdb_service_unit or atlasdb_pid_file, to match the running service."
     ),
     "proof-missing": (
         "The next run repeats the check. If it fails again, check on every host that no process of the service is left,"
@@ -371,7 +370,10 @@ CODES = {
     "rename-unclear": "Name one service with --limit, and its new namespace with timelock_rename_to.",
     "rename-not-migrated": "Migrate the service first: only a service on TimeLock can be renamed.",
     "rename-unfinished": "Finish the service's unfinished rename first, or abort it.",
-    "reverse-multi-node": "Stay on TimeLock: this AtlasDB version cannot run several nodes with embedded timestamps.",
+    "reverse-multi-node": (
+        "Stay on TimeLock: this AtlasDB version cannot run several nodes with embedded timestamps. To roll back all the"
+        " same, first reduce the service to one node, or one replica."
+    ),
 }
 
 

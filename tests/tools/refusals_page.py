@@ -28,16 +28,21 @@ OPENING = """\
 <!-- tests/tools/refusals_page.py writes this page. Edit refusal.py or refusals_page.yml, and run it. -->
 
 When the collection refuses to continue, it prints `CODE: what was found. What to do next.` Search this page for the
-code. The message's own advice may be more precise. Modules return the three parts as `code`, `found` and `do`. The
-codes do not change between versions. The [glossary](glossary.md) defines the terms.
+code. A code with several causes has a row for each, and the message's own advice is the one for its cause. Modules
+return the three parts as `code`, `found` and `do`. The codes do not change between versions. The
+[glossary](glossary.md) defines the terms.
 
 Most codes come from the *plan*, before anything is changed. For the others, the entry begins with the phase: *prepare*
 (before any node is stopped), *window* (while nodes are stopped: see [the runbook](runbook.md)) or *status*."""
 
 
-def meanings() -> dict[str, dict[str, str]]:
+Meaning = str | list[dict[str, str]]
+"""What a code means: one text, or its causes, each with what to do unless that is the code's own advice."""
+
+
+def meanings() -> dict[str, dict[str, Meaning]]:
     """What each code means, by topic and code, in the order of the page."""
-    topics: dict[str, dict[str, str]] = yaml.safe_load(MEANINGS.read_text(encoding="utf-8"))
+    topics: dict[str, dict[str, Meaning]] = yaml.safe_load(MEANINGS.read_text(encoding="utf-8"))
     return topics
 
 
@@ -48,12 +53,24 @@ def written(advice: Mapping[str, str], manual: ModuleType) -> str:
         rows, sections = [], []
         for code, meaning in codes.items():
             do = _marked(advice[code], manual)
-            if "\n\n" in meaning:
+            if isinstance(meaning, list):
+                rows += _format_rows(code, meaning, do)
+            elif "\n\n" in meaning:
                 sections.append(f"### `{code}`\n{meaning}\n**Do:** {do}")
             else:
-                rows.append(f'| <a id="{code}"></a>`{code}` | {" ".join(meaning.split())} | {do} |')
+                rows += _format_rows(code, [{"cause": meaning}], do)
         blocks += [f"## {topic}", "\n".join([TABLE_HEAD, *rows]), *sections]
     return "\n\n".join(blocks) + "\n"
+
+
+def _format_rows(code: str, causes: list[dict[str, str]], usual_advice: str) -> list[str]:
+    """A row for each cause. Only the first has the code's anchor."""
+    rows: list[str] = []
+    for cause in causes:
+        anchor = "" if rows else f'<a id="{code}"></a>'
+        cells = (f"{anchor}`{code}`", cause["cause"], cause.get("do", usual_advice))
+        rows.append(f"| {' | '.join(' '.join(cell.split()) for cell in cells)} |")
+    return rows
 
 
 def _marked(advice: str, manual: ModuleType) -> str:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # What each code of refusal.py means, by topic, in Markdown. refusals_page.py makes docs/refusals.md of both.
+# A code whose causes need different remedies has a list. A cause without `do` gets the code's advice in refusal.py.
 # One paragraph becomes a row of the topic's table, and a longer text a section below it.
 
 The inventory and the controller:
@@ -25,10 +26,18 @@ The inventory and the controller:
   inventory-node-shared: |
     Two nodes on one host share a configuration file, unit, pid file, command or block of a runtime file. Migrating one
     would affect the other: see [two services on one machine](inventory.md#two-services-on-one-machine).
-  inventory-vars-disagree: |
-    Nodes of one service differ in a service-wide variable, or [two groups give a host different service
-    names](inventory.md#where-to-set-variables). Or the nodes name different TimeLock clusters: select the services of
-    one cluster with `--limit`. Or a `when` on the playbook's import is true for only some hosts.
+  inventory-vars-disagree:
+    - cause: |
+        Nodes of one service differ in a service-wide variable, or [two groups give a host different service
+        names](inventory.md#where-to-set-variables).
+    - cause: |
+        The nodes name different TimeLock clusters.
+      do: |
+        Select the services of one cluster with `--limit`.
+    - cause: |
+        A `when` on the playbook's import is true for only some hosts.
+      do: |
+        Give the condition the same value for all hosts.
   inventory-vars-internal: |
     Your variable would override a role's internal result. For example, `timelock_release_lock` is an option, but
     `timelock_released` is not.
@@ -45,11 +54,22 @@ The inventory and the controller:
     `timelock_delegate` is not the controller, whose clock measures the age of proofs.
     [`timelock_via`](inventory.md#stores-and-timelock-behind-another-host) routes only the connections through that
     host. `status.yml` accepts either variable.
-  controller-requirements: |
-    A Python package is missing on the controller or on `timelock_delegate`. Kubernetes also needs `kubectl`, and
-    `awx_workflow.yml` needs `awx.awx`. Hooks and side-by-side runs use [internals of
-    ansible-core](architecture.md#ansibles-insides), which a new release may have moved. A run that changes a service
-    needs ansible-core 2.19.4 or later.
+  controller-requirements:
+    - cause: |
+        A Python package is missing on the controller or on `timelock_delegate`.
+    - cause: |
+        Kubernetes needs `kubectl`, and `awx_workflow.yml` needs the collection `awx.awx`.
+      do: |
+        Install it on the controller.
+    - cause: |
+        ansible-core is too old. A run that changes a service needs 2.19.4 or later.
+      do: |
+        Upgrade it, as the message shows.
+    - cause: |
+        Hooks and side-by-side runs use [internals of ansible-core](architecture.md#ansibles-insides), which a new
+        release has moved.
+      do: |
+        For hooks, install an earlier release of ansible-core. Otherwise add `-e timelock_side_by_side=1`.
   internal-error: |
     The planner crashed on this service, and nothing was done to it. `status`, `resume`, `abort` and any run with
     `timelock_skip_refused` continue with the other services.
@@ -57,62 +77,139 @@ The inventory and the controller:
     A variable whose name begins with `timelock_accept_` is a boolean, but must be a reason.
 
 The nodes' configuration:
-  config-missing: |
-    *Plan, window.* A configuration file or its saved copy cannot be read. Or the inventory names a backup, such as
-    `install.yml.bak`. In `reverse.yml` also: [the nodes' leader block was not
-    saved](runbook.md#back-to-embedded-timestamps).
-  config-invalid: |
-    AtlasDB would not start with this file, [the service's own checker](inventory.md#the-services-own-checker) rejects
-    it, or the collection cannot edit it safely. A file may have 4 MiB. If an unknown key, or a Java option such as
-    `-Ddw.*`, changes neither store nor namespace, add it to `atlasdb_config_harmless_keys`. If there is no AtlasDB
-    block or there are two, set `atlasdb_config_root`.
-  config-nodes-disagree: |
-    Nodes of one service differ in namespace, store or timestamp source. Usually they are different services: then
-    correct the inventory, not the files. *In the status* also: a node is still held by [a run that finished without
-    it](runbook.md#a-node-is-gone-for-good).
-  config-namespace-illegal: |
-    TimeLock would reject the name. It reserves `leader`, `leaderPaxos`, `tl`, `lw` and `lk`. On Cassandra, a `-` is
-    refused too, because keyspace names cannot contain it.
-  config-namespace-mismatch: |
-    The namespace differs from the database's name, or from `timelock.client`. Under a wrong name, the service would
-    begin at timestamp 1. `rename_namespace.yml` refuses a service on Cassandra, whose namespace is its keyspace's name.
+  config-missing:
+    - cause: |
+        *Plan, window.* A configuration file or its saved copy cannot be read. Or the inventory names a backup, such as
+        `install.yml.bak`.
+    - cause: |
+        *In `reverse.yml`.* The nodes' leader block was not saved.
+      do: |
+        Follow the message, and see [Back to embedded timestamps](runbook.md#back-to-embedded-timestamps).
+  config-invalid:
+    - cause: |
+        AtlasDB would not start with this file, [the service's own checker](inventory.md#the-services-own-checker)
+        rejects it, or the collection cannot edit it safely. A file may have 4 MiB.
+    - cause: |
+        The collection does not know a key, or a Java option such as `-Ddw.*`.
+      do: |
+        If it changes neither store nor namespace, add it to `atlasdb_config_harmless_keys`.
+    - cause: |
+        The file has no AtlasDB block, or two.
+      do: |
+        Set `atlasdb_config_root`.
+  config-nodes-disagree:
+    - cause: |
+        Nodes of one service differ in namespace, store or timestamp source.
+    - cause: |
+        They differ because they belong to different services.
+      do: |
+        Correct `atlasdb_service_name` in the inventory, and change no file.
+    - cause: |
+        *Plan, status.* A node is still held by a run that finished without it.
+      do: |
+        Follow the message, and see [A node is gone for good](runbook.md#a-node-is-gone-for-good).
+  config-namespace-illegal:
+    - cause: |
+        TimeLock would reject the name. It reserves `leader`, `leaderPaxos`, `tl`, `lw` and `lk`.
+    - cause: |
+        *On Cassandra.* The name has a `-`, which a keyspace's name cannot contain.
+      do: |
+        Choose a namespace of only letters, digits and `_`.
+    - cause: |
+        *In `rename_namespace.yml`.* TimeLock would reject the new name.
+      do: |
+        Correct `timelock_rename_to`.
+  config-namespace-mismatch:
+    - cause: |
+        The namespace differs from the database's name, or from `timelock.client`. Under a wrong name, the service would
+        begin at timestamp 1.
+    - cause: |
+        *In `rename_namespace.yml`.* On Cassandra, the namespace is the keyspace's name.
+      do: |
+        Keep the namespace: such a service cannot be renamed.
   config-changed: |
     *Prepare, window.* A configuration file changed after the run staged its new version, or a held node's saved copy
     changed. The next run stages it again. Or a deployment pointed a link such as `current` to another release, which
     has no hold.
-  config-not-writable: |
-    *Plan, window.* The configuration folder is full, read-only, immutable or not writable for the login. Or Ansible
-    cannot run modules, because the node's disk is broken or its temporary folder is full. On Kubernetes, the file or
-    its template does not come from a mutable ConfigMap or Secret.
+  config-not-writable:
+    - cause: |
+        *Plan, window.* The configuration folder is full, read-only, immutable or not writable for the login.
+    - cause: |
+        Ansible cannot run modules, because the node's disk is broken or its temporary folder is full.
+      do: |
+        Repair that disk, or free space on it.
+    - cause: |
+        *On Kubernetes.* The file or its template does not come from a mutable ConfigMap or Secret.
+      do: |
+        Deploy the workload with [a mutable copy](kubernetes.md#an-immutable-configuration).
   config-template: |
     `atlasdb_config_template` does not render a TimeLock configuration for this service, or has more than 4 MiB.
     `plan --diff` without the template shows what the file should contain.
-  config-version-unknown: |
-    `atlasdb_version` is not set, and the node's jar names do not show it. The version decides where the TimeLock block
-    belongs. If it is misplaced, a node starts with embedded timestamps. In `timelock_servers.yml`:
-    `timelock_server_version` is not an AtlasDB tag.
+  config-version-unknown:
+    - cause: |
+        `atlasdb_version` is not set, and the node's jar names do not show it. The version decides where the TimeLock
+        block belongs. If it is misplaced, a node starts with embedded timestamps.
+    - cause: |
+        `timelock_server_version` is not an AtlasDB tag.
+      do: |
+        Set it to the version in the name of the servers' `atlasdb-client` jar.
   config-client-too-old: |
     AtlasDB before 0.49.0 needs a lock service that TimeLock no longer has.
-  config-store-unsupported: |
-    The store is neither PostgreSQL 10 or later nor Cassandra. Or the collection cannot interpret a key that selects the
-    database or table, such as `socketFactory` or another `driverClass`. Then
-    set the named keys in `atlasdb_kvs_overrides` to the service's own values.
-  config-secret-encrypted: |
-    A credential, an address or the namespace in the file is encrypted, or is a placeholder such as `${KEYSPACE}`. A
-    namespace that you supply is written into the configuration. With a fence, an encrypted login or password needs
-    `atlasdb_config_template`.
-  config-tls-missing: |
-    `timelock_client_ssl` lacks `trustStorePath`, which even `http` needs, or has an unknown option or a path that
-    begins with `~`. Or the service's user cannot read a trust store or key store (`namei -l FILE` shows why), or the
-    client [cannot load it](inventory.md#what-the-plan-tries-on-each-node).
+  config-store-unsupported:
+    - cause: |
+        The store is neither PostgreSQL nor Cassandra.
+    - cause: |
+        PostgreSQL is too old.
+      do: |
+        Upgrade the database server first. The message names the version that it needs.
+    - cause: |
+        The collection cannot interpret a URL or a key that selects the database or table, such as `socketFactory` or
+        another `driverClass`.
+      do: |
+        Set the keys that the message names in `atlasdb_kvs_overrides`, to the service's own values.
+    - cause: |
+        The Cassandra hosts have different ports.
+      do: |
+        Give them all the same port.
+  config-secret-encrypted:
+    - cause: |
+        A credential, an address or the namespace in the file is encrypted, or is a placeholder such as `${KEYSPACE}`. A
+        namespace that you supply is written into the configuration.
+    - cause: |
+        A fence would have to replace an encrypted login or password.
+      do: |
+        Render the new file with `atlasdb_config_template`.
+  config-tls-missing:
+    - cause: |
+        `timelock_client_ssl` lacks `trustStorePath`, which even `http` needs.
+    - cause: |
+        It has an unknown option, or a path that begins with `~`.
+      do: |
+        Correct that option.
+    - cause: |
+        The service's user cannot read a trust store or key store.
+      do: |
+        Let that user read it. `namei -l FILE` shows what is in the way.
+    - cause: |
+        The client [cannot load the store](inventory.md#what-the-plan-tries-on-each-node).
+      do: |
+        Correct its password or type, or convert it as the message shows.
   config-rewritten: |
     *After a start, status.* The node's start regenerated its configuration, usually from a template, and undid the
     run's change. The run stops the node, even if it serves, and writes the right file again. Do not start it by hand
     until this is fixed.
-  hold-impossible: |
-    *Plan, window.* The hold would not keep the node from starting. The file is a link or a mount, or the service reads
-    another copy, as in a [container](inventory.md#containers). Or somebody rewrote the held file or removed its marker.
-    Or a held node came up during a rehearsal.
+  hold-impossible:
+    - cause: |
+        *Plan, window.* The hold would not keep the node from starting. The file is a link or a mount, or the service
+        reads another copy, as in a [container](inventory.md#containers).
+    - cause: |
+        Somebody rewrote the held file or removed its marker.
+      do: |
+        Pause whatever did that, and see [Nodes stay held](runbook.md#nodes-stay-held).
+    - cause: |
+        A held node came up during a rehearsal.
+      do: |
+        Find out which file the service reads, and name that in `atlasdb_config_path`.
 
 Where timestamps come from:
   config-remote-timestamps: |
@@ -124,20 +221,36 @@ Where timestamps come from:
   service-is-one-instance: |
     Two services share a timestamp table, and one takes its timestamps from the other. They are one AtlasDB instance
     under two names.
-  config-mixed-active: |
-    *Plan, status.* Some nodes are configured for TimeLock, but the store is active. If both kinds of node run, the
-    service has two timestamp sources. *Window.* The run has started no node, because by the record another node may use
-    a different source.
-  config-other-timelock: |
-    *Plan, status.* The possible causes are:
-
-    - *A node has different TimeLock servers or TLS settings than the inventory.* Two clusters have separate counters.
-      Lists that share a server mean the same cluster, which is harmless: correct the inventory, or run
-      `server_list.yml`. If the nodes' TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost).
-    - *A rollback is unfinished, and the list has none of the servers with which it began.* List them again.
-    - *A node has a different namespace than the record.* Stop it at once, give it the recorded namespace, and see
-      [Timestamps went back](runbook.md#timestamps-went-back). If the record is older than the node's last run,
-      check the reports for a later rename.
+  config-mixed-active:
+    - cause: |
+        *Plan, status.* Some nodes are configured for TimeLock, but the store is active. If both kinds of node run, the
+        service has two timestamp sources.
+    - cause: |
+        The same, but the store is [closed](runbook.md#a-closed-store), so those nodes cannot serve.
+      do: |
+        Give them their embedded file again, and restart them.
+    - cause: |
+        *Window.* The run has started no node, because by the record another node may use a different source.
+      do: |
+        Start no node by hand. Run `status`, and do what it says.
+  config-other-timelock:
+    - cause: |
+        *Plan, status.* A node has other TimeLock servers or TLS settings than the inventory. Two clusters have separate
+        counters. If the nodes' TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost).
+    - cause: |
+        The two lists share a server, so they mean the same cluster. That is harmless.
+      do: |
+        Correct the inventory, or run `server_list.yml`.
+    - cause: |
+        A rollback is unfinished, and the list has none of the servers with which it began.
+      do: |
+        List them again.
+    - cause: |
+        A node has a different namespace than the record.
+      do: |
+        Stop it at once, give it the recorded namespace, and see [Timestamps went
+        back](runbook.md#timestamps-went-back). If the record is older than the node's last run, check the reports for a
+        later rename.
   config-drifted: |
     *Status, end of a run.* A migrated node has an older configuration again, usually from configuration management, and
     will not serve after its next start. If the store is an old copy, or the node has its namespace from before a
@@ -145,18 +258,34 @@ Where timestamps come from:
   invalidated-after-rollback: |
     The service was rolled back and not migrated again, but its store is invalidated. A node that started with a
     TimeLock configuration may have done that while the others served.
-  node-on-old-service: |
-    *Status.* The store is invalidated, but a node still issues the rest of its block, up to 1,000,000 timestamps. If
-    its file is already for TimeLock, the node was not
-    restarted: stop it, check that its process is gone, and start it.
-    Behind a proxy, merely touching the file causes this code too. *If the store is active*, see [the
-    runbook](runbook.md#files-for-timelock-and-an-active-store).
-  second-timestamp-service: |
-    *Plan, window, status.* The bound rose while no node served, and another client has a session at the store, or
-    could have one unseen. That client, such as a job with a copy of the old file, may be issuing timestamps. The
-    [nodes stay held](runbook.md#nodes-stay-held). In the status also: `_punch` shows two blocks in use at once. In the
-    status and in a rehearsal also: the service's own embedded nodes or pods have [several
-    elections](runbook.md#several-elections).
+  node-on-old-service:
+    - cause: |
+        *Plan, status.* The store is invalidated, but a node with its old file still issues the rest of its block, up to
+        1,000,000 timestamps.
+    - cause: |
+        The node's file is for TimeLock, but the node was not restarted. Behind a proxy, merely touching the file looks
+        the same.
+      do: |
+        Stop it now, and check that its process is gone. Then run `status`, which says whether you may start it.
+    - cause: |
+        The same, and the store is active.
+      do: |
+        Stop it now, and see [Files for TimeLock, and an active
+        store](runbook.md#files-for-timelock-and-an-active-store).
+  second-timestamp-service:
+    - cause: |
+        *Plan, window, status.* The bound rose while no node served, and another client has a session at the store, or
+        could have one unseen. That client, such as a job with a copy of the old file, may be issuing timestamps. The
+        [nodes stay held](runbook.md#nodes-stay-held).
+    - cause: |
+        *Status.* `_punch` shows two blocks in use at once.
+      do: |
+        Stop every node and every other client of the store, and see [Timestamps went
+        back](runbook.md#timestamps-went-back).
+    - cause: |
+        *Status, rehearsal.* The service's own embedded nodes or pods have several elections.
+      do: |
+        Leave only one node running, and see [Several elections](runbook.md#several-elections).
   store-copied: |
     *Plan, status.* The store has the handover record of another installation, as after a refresh of staging from a
     backup of production. Its timestamps come from that installation's source.
@@ -177,13 +306,22 @@ The store:
     *Plan, window.* The store does not respond, has too few replicas up, or has a transient error. Or the controller
     lacks [the files to verify its certificate](inventory.md#tls). In the window, a run waits for
     `timelock_store_timeout`. Then the nodes stay held, because the state of the store is unknown.
-  kvs-rejected: |
-    *Plan, prepare, window.* The store returns a permanent error, such as from a trigger, a constraint or a full disk,
-    so the run does not wait. Or the service's sessions are read-only (`default_transaction_read_only`), so a node would
-    not start again.
-  kvs-denied: |
-    The login is rejected, or lacks [a right](privileges.md). The message shows the `GRANT`. *In the window, on
-    Cassandra*, a node that was down may not have the rights yet: run `nodetool repair --full system_auth` there.
+  kvs-rejected:
+    - cause: |
+        *Plan, prepare, window.* The store returns a permanent error, such as from a trigger, a constraint or a full
+        disk, so the run does not wait.
+    - cause: |
+        The service's sessions are read-only, so a node would not start again.
+      do: |
+        Have the administrator turn `default_transaction_read_only` off for the service's login.
+  kvs-denied:
+    - cause: |
+        The login is rejected, or lacks [a right](privileges.md). The message says which, and shows the `GRANT` if it
+        can.
+    - cause: |
+        *Window, on Cassandra.* A node that was down does not have the rights yet.
+      do: |
+        Run `nodetool repair --full system_auth` there.
   kvs-record-at-risk: |
     *On Cassandra.* The keyspace `atlasdb_timelock` has fewer replicas than the service's, so the handover record could
     be lost. Run both the `ALTER KEYSPACE` and the repair in the message: new replicas are empty until then.
@@ -194,11 +332,19 @@ The store:
     *On PostgreSQL.* A subscriber would receive a table or column that it lacks: the table of handover records or, in a
     rollback, a column of the timestamp table. It would stop, and its slot would retain all WAL. See [Standbys and
     subscribers](replication.md#subscribers).
-  kvs-identity: |
-    *Plan, window.* The database is not the one seen before: it is another server, a standby, an older copy or another
-    table, and its bound may be too small. Or Cassandra's CQL and Thrift ports belong to different clusters. Or
-    PostgreSQL has several timestamp tables: run `SHOW search_path;` with the service's login, and set the result as
-    `search_path` in `atlasdb_kvs_overrides`.
+  kvs-identity:
+    - cause: |
+        *Plan, window.* The database is not the one seen before: it is another server, a standby, an older copy or
+        another table, and its bound may be too small.
+    - cause: |
+        Cassandra's CQL and Thrift ports belong to different clusters.
+      do: |
+        Set `port` in `atlasdb_kvs_overrides` to the CQL port of the service's cluster.
+    - cause: |
+        PostgreSQL has several timestamp tables.
+      do: |
+        Run `SHOW search_path;` with the service's login, and set the result as `search_path` in
+        `atlasdb_kvs_overrides`.
   kvs-lock-held: |
     *Prepare, window.* Another session, such as a backup, has locked PostgreSQL's timestamp table or the record.
     `timelock_ignore_sessions` does not help. The run waits for `timelock_session_wait` before the stop, and for 5 s
@@ -223,13 +369,26 @@ The fence:
   fence-shared: |
     The fence would lock out another user of the old login: a service, a session in another database, a standby or a
     subscriber. Or, on Cassandra, the login has rights in other keyspaces.
-  fence-changed: |
-    `atlasdb_kvs_new_login` no longer matches the service's finished or unfinished fence, so nodes would get a disabled
-    login. Or a node on TimeLock still has the old login, which the fence has disabled or would disable.
-  fence-unsupported: |
-    This Cassandra has no authentication or no authorizer, or the service's login is a superuser, so no rights can be
-    revoked. Instead of unsetting the variable, grant that login the service's rights, and then remove
-    `SUPERUSER`.
+  fence-changed:
+    - cause: |
+        `atlasdb_kvs_new_login` no longer matches the service's finished or unfinished fence, so nodes would get a
+        disabled login.
+    - cause: |
+        A node still has the login that the fence has disabled.
+      do: |
+        Give it the login that the others have.
+    - cause: |
+        The fence would disable the login of a node that is on TimeLock already.
+      do: |
+        Unset `atlasdb_kvs_new_login` for this service.
+  fence-unsupported:
+    - cause: |
+        This Cassandra has no authentication or no authorizer, so no rights can be revoked.
+    - cause: |
+        The service's login is a superuser of Cassandra.
+      do: |
+        Grant that login the rights that the service needs, and then remove `SUPERUSER` with the statement in the
+        message.
   fence-open: |
     *Window.* The old login was disabled, but still has sessions or can log in again. The service was restored.
     Cassandra may cache rights for longer than the run waits (`permissions_validity_in_ms`, `roles_validity_in_ms`). If
@@ -254,13 +413,19 @@ The bound:
     guide instructs. AtlasDB itself reads `oldTs`, so no node starts on TimeLock.
   bound-length: |
     *On Cassandra.* The bound has more than 8 bytes, as AtlasDB 0.32.0 wrote it. Later clients cannot migrate it.
-  bound-out-of-range: |
-    *Plan, window.* The bound is negative, not a 64-bit integer, or so large that a fast-forward would break TimeLock
-    for good. Do not replace it with a lower number: only AtlasDB's maintainers can tell whether timestamps were issued
-    from it.
+  bound-out-of-range:
+    - cause: |
+        *Plan, window.* The bound is negative, not a 64-bit integer, or so large that a fast-forward would break
+        TimeLock for good. Do not replace it with a lower number: only AtlasDB's maintainers can tell whether timestamps
+        were issued from it.
+    - cause: |
+        The number that you have given is out of that range.
+      do: |
+        Correct `timelock_highest_issued`.
   jump-too-large: |
     *Plan of a repair, or of a rollback with `timelock_lost`.* `timelock_highest_issued` is more than 10^14 above every
-    number that the run has read. [That jump](runbook.md#a-safe-number) would stall AtlasDB's sweep for two days or more.
+    number that the run has read. [That jump](runbook.md#a-safe-number) would stall AtlasDB's sweep for two days or
+    more.
   bound-below-record: |
     *Plan, window, status.* The bound is lower than one that a run has recorded. Embedded nodes would issue the
     timestamps in between again.
@@ -269,16 +434,31 @@ The bound:
     Cassandra's column 0x7472. If a node was on TimeLock while the store was active, the number came from TimeLock: see
     [back to embedded timestamps](runbook.md#back-to-embedded-timestamps). Or [somebody restored a
     backup](runbook.md#somebody-restored-a-backup). In a task of your own: the bound that it asks for is too low.
-  bound-moved: |
-    *Window.* The bound changed while every node was down. If it rose, a client is still running. The service is
-    restored, unless that client may be connected (`second-timestamp-service`). If it fell, the store was replaced
-    with an older copy: see [the runbook](runbook.md#the-store-was-replaced).
+  bound-moved:
+    - cause: |
+        *Window.* The bound rose while every node was down, so a client is still running. The service is restored,
+        unless that client may be connected (`second-timestamp-service`).
+    - cause: |
+        *Window.* The bound fell, so the store was replaced with an older copy.
+      do: |
+        Start nothing, and see [Somebody restored a backup](runbook.md#somebody-restored-a-backup).
 
 TimeLock:
-  timelock-unreachable: |
-    *Plan, window.* The controller cannot reach a majority of the servers, or the named nodes [reach no
-    server](inventory.md#what-the-plan-tries-on-each-node). If the servers are slow, raise `timelock_timeout`: each
-    request gets a sixth of it, and at least 5 s. See also [TimeLock is lost](runbook.md#timelock-is-lost).
+  timelock-unreachable:
+    - cause: |
+        *Plan, window.* The controller cannot reach a majority of the servers.
+    - cause: |
+        The servers are slow.
+      do: |
+        Raise `timelock_timeout`: each request gets a sixth of it, and at least 5 s.
+    - cause: |
+        The named nodes [reach no server](inventory.md#what-the-plan-tries-on-each-node).
+      do: |
+        Open the route from those nodes.
+    - cause: |
+        The servers are gone for good.
+      do: |
+        See [TimeLock is lost](runbook.md#timelock-is-lost).
   timelock-no-leader: |
     *Plan, prepare, window.* A majority of the servers responds, but none is the leader.
   timelock-many-leaders: |
@@ -289,10 +469,17 @@ TimeLock:
   timelock-clusters-differ: |
     *Plan, prepare.* The listed servers are not one cluster, or two addresses belong to one server, so a majority cannot
     be counted.
-  timelock-tls: |
-    A certificate is rejected or [has expired](timelock-servers.md#new-certificates), or a TLS file is missing. If the
-    message names nodes, [their handshake](inventory.md#what-the-plan-tries-on-each-node) with `timelock_client_ssl`
-    fails at every server.
+  timelock-tls:
+    - cause: |
+        The controller rejects a certificate, its own is rejected, or a TLS file is missing.
+    - cause: |
+        A server's certificate has expired.
+      do: |
+        Give the servers [new certificates](timelock-servers.md#new-certificates).
+    - cause: |
+        The message names nodes: [their handshake](inventory.md#what-the-plan-tries-on-each-node) fails at every server.
+      do: |
+        Correct `timelock_client_ssl`, or the stores that it names.
   timelock-namespace-used: |
     TimeLock already has this namespace, and no record shows that it belongs to this service. If another service owns
     it, their timestamps would be mixed. A record that may have come with [a copy](runbook.md#the-store-is-a-copy) shows
@@ -320,11 +507,22 @@ TimeLock:
     *Plan, prepare, window.* The namespace exists but returns no timestamp, so the service would not start.
   timelock-behind: |
     *Window.* TimeLock was fast-forwarded, but its next timestamp is not above the bound.
-  timelock-not-quiet: |
-    *Window of a rollback or rename.* Every node is stopped, but a client outside the inventory still takes timestamps.
-    If the message reports a change of TimeLock's leader, just run the playbook again. If nodes already serve with
-    embedded timestamps, and TimeLock has reached their bound, stop every node first. In a task of your own: the
-    service whose bound it would make live is still running.
+  timelock-not-quiet:
+    - cause: |
+        *Window of a rollback or rename.* Every node is stopped, but a client outside the inventory still takes
+        timestamps.
+    - cause: |
+        TimeLock's leader has changed during that check.
+      do: |
+        Nothing needs fixing: type the printed command.
+    - cause: |
+        Nodes already serve with embedded timestamps, and TimeLock has reached their bound.
+      do: |
+        Stop every node first, and then that client.
+    - cause: |
+        *In a task of your own.* The service whose bound it would make live is still running.
+      do: |
+        Check that the task names the right service, and stop its clients.
   timelock-went-backwards: |
     *Prepare, window, `timelock_servers.yml`.* TimeLock issued a timestamp that is not above an earlier one. A server
     may have lost its data.
@@ -371,11 +569,18 @@ The nodes and their proofs:
     Ansible could not probe a node or a TimeLock server, or `kubectl` could not read a workload.
     `No start of json char found` means that Python is broken. Ansible also skips a host that failed in an earlier play.
     Continue without a node only if it is certain to [stay down](runbook.md#a-node-is-gone-for-good).
-  node-unhealthy-before: |
-    A node is down, starting or unhealthy before its migration, so the run could not prove later that it has stopped. A
-    node with its old configuration cannot become healthy once the store is invalidated: stop it, and run `migrate.yml`.
-    A rollback, a rename and a resumed run accept a node that is down. A migration leaves a node held that is [broken
-    for good](runbook.md#a-node-is-gone-for-good), if you name it in `timelock_confirmed_down`.
+  node-unhealthy-before:
+    - cause: |
+        A node is down, starting or unhealthy before its migration, so the run could not prove later that it has
+        stopped. A rollback, a rename and a resumed run accept a node that is down.
+    - cause: |
+        The node has its old configuration, and the store is invalidated, so it cannot become healthy.
+      do: |
+        Stop it, and run `migrate.yml`.
+    - cause: |
+        The node is [broken for good](runbook.md#a-node-is-gone-for-good).
+      do: |
+        Name it in `timelock_confirmed_down`. The migration then leaves it held.
   node-would-not-start: |
     A node serves, but lacks [something that its next start needs](procedures.md#what-a-start-needs). Do not restart it
     before you have fixed that. `atlasdb_kvs_overrides` does not help, because it changes only the collection's login.
@@ -396,42 +601,116 @@ The nodes and their proofs:
   port-still-open: |
     *Window.* The service's process is gone, but its port is still open. The listener is a second process of the
     service, or would keep the node from starting.
-  probe-blind: |
-    *Plan, window.* A probe does not detect the running node, so it could not prove a stop. If the message names no
-    cause, look for:
-
-    - a wrong unit, port, pid file or store address. A pid file may name a [foreign
-      process](procedures.md#hold-and-stop-the-nodes), such as a supervisor, or have a pid from inside a container;
-    - a unit that `systemd-run` has created: give the service its own unit;
-    - something that hides the node's sessions: a [pooler](inventory.md#postgresql-behind-a-pooler), address translation
-      in front of Cassandra, `idle_session_timeout`, or an entry of `timelock_ignore_sessions`.
-      `timelock_accept_unproven` overrides that entry only for a service that is already on TimeLock;
-    - a store to which the running service does not write. Clients since 0.158.6 write a timestamp every minute. If the
-      last one is older, the configuration or `atlasdb_kvs_overrides` points to a copy or an abandoned table.
-  proof-missing: |
-    *Window.* A proof that a step needs is missing or too old, or a node has no permit for its file. If a proof is
-    always too old, migrate fewer services at once (`timelock_waves`), or raise `timelock_max_proof_age`.
-
-    *Plan.* The run would not be able to get a proof:
-
-    - *A node is down*, and no run has seen both its process and its sessions: see [A node is gone for
-      good](runbook.md#a-node-is-gone-for-good).
-    - *A rehearsal's fence would hide an unknown client.* No waiver lifts that: abort the unfinished run first.
-    - *A pod's end was [not reported](kubernetes.md#if-something-interferes)*, in this run or an earlier one.
-    - *The store's clients cannot all be seen*: see [Cassandra](inventory.md#cassandra), also [for a
-      workload](kubernetes.md#cassandra), and [poolers](inventory.md#postgresql-behind-a-pooler).
-    - *A node's connections cannot be told from others*, because it shares its address with another service's node,
-      another process or an entry of `timelock_kvs_known_clients`. If `--limit` leaves out a service of the same
-      Cassandra, [plan all services](inventory.md#hundreds-of-services) first.
+  probe-blind:
+    - cause: |
+        *Plan, window.* A probe does not detect the running node, so it could not prove a stop. Here, the service
+        manager shows no process, or has no such unit, container or script.
+    - cause: |
+        An option has a NUL character, open quotes or an invalid name, or is not set.
+      do: |
+        Correct the variable that the message names.
+    - cause: |
+        A program is missing: the start or stop command, or the service manager's client.
+      do: |
+        Correct that command, `atlasdb_service_manager` or `atlasdb_manager_command`.
+    - cause: |
+        Such a program or script is not executable.
+      do: |
+        Make it executable for Ansible's user.
+    - cause: |
+        The service manager's client fails, or does not answer.
+      do: |
+        Fix the error that it reports on the node.
+    - cause: |
+        Ansible's user may not read the processes, the sockets or the pid file.
+      do: |
+        Run the tasks with `ansible_become`, as root.
+    - cause: |
+        The pid file names a [foreign process](procedures.md#hold-and-stop-the-nodes), such as a supervisor, or has a
+        pid from inside a container.
+      do: |
+        Set `atlasdb_pid_file` to the service's own, or `atlasdb_service_manager` to `supervisord`, `docker` or
+        `podman`.
+    - cause: |
+        The node runs, but does not listen on a port of `atlasdb_service_ports`.
+      do: |
+        Correct that variable, or leave it out.
+    - cause: |
+        The node could not be started again: systemd-run has created its unit, the unit is masked, or the container has
+        `--rm`.
+      do: |
+        Give the service a unit file of its own, unmask the unit, or create the container without `--rm`.
+    - cause: |
+        systemd-logind would end the service when Ansible logs out.
+      do: |
+        Let Ansible become root, or run `loginctl enable-linger USER` on the node.
+    - cause: |
+        The store shows no session of the node, because the run looks at another database.
+      do: |
+        Correct `atlasdb_kvs_overrides`.
+    - cause: |
+        A pooler, address translation in front of Cassandra, or `idle_session_timeout` hides the node's sessions.
+      do: |
+        Follow the message, and see [poolers](inventory.md#postgresql-behind-a-pooler) or
+        [Cassandra](inventory.md#cassandra).
+    - cause: |
+        An entry of `timelock_ignore_sessions` matches the nodes' sessions. `timelock_accept_unproven` overrides that
+        only for a service that is already on TimeLock.
+      do: |
+        Remove that entry.
+    - cause: |
+        The running service does not write to this store. Clients since 0.158.6 write a timestamp every minute, so the
+        store is a copy or an abandoned table.
+      do: |
+        Find the service's database and table, and set them in `atlasdb_kvs_overrides`.
+    - cause: |
+        *On Kubernetes.* There is no such workload or container, or several containers mount the file.
+      do: |
+        Correct `atlasdb_service_unit`, the namespace or the context, or set `atlasdb_kubernetes_container`.
+  proof-missing:
+    - cause: |
+        *Window.* A proof that a step needs is missing, or a node has no permit for its file.
+    - cause: |
+        *Window.* A proof is too old.
+      do: |
+        Type the printed command. If it happens again, migrate fewer services at once (`timelock_waves`), or raise
+        `timelock_max_proof_age`.
+    - cause: |
+        *Plan.* A node is down, and no run has seen both its process and its sessions.
+      do: |
+        Start it, or see [A node is gone for good](runbook.md#a-node-is-gone-for-good).
+    - cause: |
+        *Plan.* A rehearsal's fence would hide an unknown client. No waiver lifts that.
+      do: |
+        Abort the unfinished run first.
+    - cause: |
+        *Plan.* A pod's end was not reported, in this run or an earlier one.
+      do: |
+        See [If something interferes](kubernetes.md#if-something-interferes).
+    - cause: |
+        *Plan.* The store's clients cannot all be seen.
+      do: |
+        Let the run check the hosts of [Cassandra](inventory.md#cassandra) (also [for a
+        workload](kubernetes.md#cassandra)) or of the [pooler](inventory.md#postgresql-behind-a-pooler), or use a fence.
+    - cause: |
+        *Plan.* A node's connections cannot be told from others. It shares its address with another service's node,
+        another process or an entry of `timelock_kvs_known_clients`.
+      do: |
+        If `--limit` leaves out a service of the same Cassandra, [plan all services](inventory.md#hundreds-of-services)
+        first. Otherwise follow the message.
   hook-failed: |
     A hook failed. *Before the stop*, the service is restored. *After a start*, the node serves but may be missing from
     its load balancer, for example. The other nodes are still started.
 
 Workloads on Kubernetes:
-  workload-denied: |
-    The login lacks the right that the message names, or is not logged in. Or a [dry
-    run](kubernetes.md#dry-runs-before-the-stop) shows that a quota or an admission rule rejects one of the run's writes
-    or the next pod.
+  workload-denied:
+    - cause: |
+        The login lacks the right that the message names, or is not logged in.
+    - cause: |
+        A [dry run](kubernetes.md#dry-runs-before-the-stop) shows that a quota or an admission rule rejects one of the
+        run's writes or the next pod.
+      do: |
+        Ask the cluster's administrator to raise the quota, or for an exception to that rule.
   workload-managed: |
     An operator that owns the workload or its configuration would undo the hold, or Argo CD, Flux, KEDA, External
     Secrets or Config Sync would. Name an owner as `KIND/NAME` or `KIND`.
@@ -458,25 +737,51 @@ The client's own migration, rehearsal, rollback and rename:
     number of nodes. Closing the store needs all nodes down.
   repair-unsuitable: |
     `timelock_repair_action` names [a repair](runbook.md#repairs) that does not fit the service's files and store.
-  reverse-not-migrated: |
-    *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock. If a dead migration still holds the nodes,
-    `abort.yml` restores them. Any restore is refused with this code if a node may have been on TimeLock.
-  reverse-multi-node: |
-    *Plan, window.* A rollback or a restore would start embedded nodes that have [several
-    elections](runbook.md#several-elections), so it is refused, or leaves some of them held. Or the client is 0.910.0 or
-    later, and does not start with a leader block of several nodes. You can roll back with one node, or one replica.
+  reverse-not-migrated:
+    - cause: |
+        *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock.
+    - cause: |
+        The same, and a dead migration still holds the nodes.
+      do: |
+        Run `abort.yml`, which restores them.
+    - cause: |
+        A restore is refused, because a node may have been on TimeLock.
+      do: |
+        Finish the migration. You can roll it back afterwards.
+  reverse-multi-node:
+    - cause: |
+        *Plan.* The client is 0.910.0 or later, and does not start with a leader block of several nodes.
+    - cause: |
+        *Plan, window.* A rollback or a restore would start embedded nodes that have several elections. It is refused,
+        or leaves some of them held.
+      do: |
+        Keep one node, or one replica. Stop the others for good, and see [Several
+        elections](runbook.md#several-elections).
   reverse-unfinished: |
     *Plan of `migrate.yml`, status.* A rollback is unfinished. Do not start a node by hand: TimeLock may have issued
     more timestamps since, and `reverse.yml` first raises the bound above them.
-  reverse-timelock-lost: |
-    *Plan and window of `reverse.yml`.* TimeLock lacks the namespace or returns old timestamps, so the service's highest
-    timestamp is unknown. With `timelock_lost`: `timelock_highest_issued` is missing or too small, or TimeLock responds
-    after all.
+  reverse-timelock-lost:
+    - cause: |
+        *Plan and window of `reverse.yml`.* TimeLock lacks the namespace or returns old timestamps, so the service's
+        highest timestamp is unknown.
+    - cause: |
+        With `timelock_lost`: `timelock_highest_issued` is missing or too small.
+      do: |
+        Set it to a number that no timestamp exceeds: see [TimeLock is lost](runbook.md#timelock-is-lost).
+    - cause: |
+        With `timelock_lost`: TimeLock responds after all.
+      do: |
+        Leave out `timelock_lost`. If TimeLock has lost data, fast-forward it first.
   rename-unclear: |
     *Plan of `rename_namespace.yml`.* The playbook renames one service's namespace at a time.
-  rename-not-migrated: |
-    *Plan of `rename_namespace.yml` and `server_list.yml`.* The service is not fully on TimeLock. Before a migration,
-    you can change the namespace in the configuration. If a rename is unfinished, follow the message instead.
+  rename-not-migrated:
+    - cause: |
+        *Plan of `rename_namespace.yml` and `server_list.yml`.* The service is not fully on TimeLock. Before a
+        migration, you can change the namespace in the configuration.
+    - cause: |
+        The service has an unfinished run of another playbook.
+      do: |
+        Finish that run first, or abort it.
   rename-unfinished: |
     *Plan of every playbook that changes services, status.* A rename is unfinished, and nodes may already serve with the
     new namespace. If TimeLock was lost meanwhile, see [another namespace](runbook.md#another-namespace-on-timelock).
@@ -489,12 +794,26 @@ The run and its lock:
     The unfinished run had a [hook](inventory.md#hooks) or `timelock_cleanup_tasks`, but `resume` or `abort` has none.
     Or the hook would now fail, for example on a missing variable. Nodes could stay out of their load balancer.
     The status also shows this code if the next run needs such a file, and this controller lacks it.
-  plan-stale: |
-    *Plan, prepare.* Something other than the bound has changed since the plan. Or the plan file has no plan, or more
-    than 64 MiB. Or a [workflow](execution-environment.md#a-workflow-for-a-large-fleet) job does not match its plan. Or
-    one `ansible-playbook` command names two playbooks that change services: run them separately. Or `--start-at-task`
-    skips a playbook's beginning. Or, at any step, a workload or its cluster [was
-    replaced](kubernetes.md#a-run-keeps-its-cluster).
+  plan-stale:
+    - cause: |
+        *Plan, prepare.* Something other than the bound has changed since the plan, or a
+        [workflow](execution-environment.md#a-workflow-for-a-large-fleet) job does not match its plan.
+    - cause: |
+        The plan file has no plan, or more than 64 MiB.
+      do: |
+        Correct `timelock_plan_file`, or make smaller plans with `--limit`.
+    - cause: |
+        One `ansible-playbook` command names two playbooks that change services.
+      do: |
+        Run them separately.
+    - cause: |
+        `--start-at-task` skips a playbook's beginning.
+      do: |
+        Run the playbook without it.
+    - cause: |
+        *At any step.* A workload or its cluster was replaced.
+      do: |
+        Follow the message, and see [A run keeps its cluster](kubernetes.md#a-run-keeps-its-cluster).
   operator-locked: |
     *Plan, prepare.* Another run has locked the service or TimeLock's servers, or one of its commands is still running
     on the node. With `timelock_release_lock`: the named run is alive, or does not own the lock.

@@ -102,7 +102,7 @@ def to_timelock(
     wanted = _servers_list(timelock)
     if is_hold(install_text.encode(errors="replace")):
         found = "A run has held this file to keep the node down. The real configuration is the kept file beside it."
-        raise Refusal("config-invalid", found, "Edit neither file by hand. See 'Nodes stay held' in the runbook.")
+        raise Refusal("config-invalid", found, "Edit neither file by hand. See 'Nodes stay held' in the manual.")
 
     def plan(install: Document, runtime: Document | None) -> _Work:
         return _Work(install, runtime, root, runtime_root, shape, wanted, login, overrides)

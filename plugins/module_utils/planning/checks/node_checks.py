@@ -265,7 +265,7 @@ def check_no_unmanaged_process(service: ServiceFacts, _action_plan: ActionPlan) 
 
 def _refuse_unmanaged_process(node: Node) -> Refusal:
     found = f"{node.name} serves, but its service manager shows no process: {node.probe['manager_state']}."
-    return Refusal("probe-blind", found, _SERVICE_MANAGER_ADVICE)
+    return Refusal("probe-blind", found)
 
 
 def _is_starting(service: ServiceFacts, node: Node) -> bool:
@@ -298,9 +298,6 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
     return [Refusal(UNHEALTHY_CODE, found, _UNREADY_PODS_ADVICE if node.workload else do)]
 
 
-_SERVICE_MANAGER_ADVICE = (
-    "Correct atlasdb_service_manager, and atlasdb_service_unit or atlasdb_pid_file, to match the running service."
-)
 _START_ADVICE = (
     "Bring the node into service first. If it is in fact running, correct atlasdb_service_unit or atlasdb_pid_file. If "
     "it is broken for good, name it in timelock_confirmed_down."

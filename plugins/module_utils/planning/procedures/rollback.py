@@ -315,7 +315,7 @@ def _number(service: ServiceFacts) -> list:
         return [Refusal("reverse-timelock-lost", f"timelock_lost is set, but {error}", _NAME_IT)]
     problem = out_of_range(number)
     if problem:
-        return [Refusal("bound-out-of-range", problem)]
+        return [Refusal("bound-out-of-range", problem, "Correct timelock_highest_issued.")]
     too_high = list_not_below(KnownNumbers.from_result(service.store, service.record.document), number)
     if too_high and not service.is_bound_live:
         above = ", ".join(f"{issued.source} is {issued.number}" for issued in too_high)

@@ -110,7 +110,7 @@ class PunchTable:
         if self._scan and self._scan["is_whole"]:
             return Refusal("proof-missing", f"Only an earlier scan is at hand of {log}.", "Leave out kvs.punch_scan.")
         found = f"Cassandra answers, but {log}, is too large to be read in {SCAN_SECONDS} s."
-        do = "That limit is fixed. The run skips the log if you stop all clients: see 'A closed store' in the runbook."
+        do = "That limit is fixed. The run skips the log if you stop all clients: see 'A closed store' in the manual."
         return Refusal("kvs-unreachable", found, do)
 
     def _exists(self) -> bool:

@@ -33,6 +33,11 @@ def test_the_table_has_each_section_that_a_message_names():
     assert not unknown, "Write 'HEADING' in the manual within one string, and add the heading to PAGES in manual.py."
 
 
+def test_no_message_names_a_page_by_itself():
+    of_code = [text for path in PLUGINS if path != TABLE and "_utils" in str(path) for text in find_texts(path)]
+    assert [text for text in of_code if re.search(r"runbook|docs/\w+\.md", text)] == []
+
+
 def test_the_table_has_no_section_that_no_message_names():
     assert [heading for heading in PAGES if not any(f"'{heading}' in the " in text for text in MESSAGES)] == []
 

@@ -31,6 +31,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import PlaybookCommand, format_command
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.messages import describe_left
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import (
+    get_planned_step_title,
+    get_step_title,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -250,6 +254,16 @@ def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
     assert told["last_screen"][0] == headline
     row = fleet_status(run_of({"orders": now}))["lines"][1]
     assert ("2/3 pods" in row, ", down" in row) == (bool(ready), not ready)
+
+
+def test_a_failure_names_its_step_by_the_title_that_the_run_has_shown():
+    plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": "reverse"}})
+    failure = {"step": "reverse_start_first", "code": "node-lost", "msg": "It is gone."}
+    terminal = Terminal(get_step_title=get_planned_step_title)
+    told = verdict(plan, {"orders": {"timelock_failure": failure}}, {}, False, None, terminal)
+    assert f"orders: in step '{get_step_title('reverse_start_first', 'reverse')}': It is gone." in told["lines"]
+    assert "reverse_start_first" not in " ".join([*told["lines"], *told["last_screen"]])
+    assert told["services"]["orders"]["failure"]["step"] == "reverse_start_first"
 
 
 def test_the_cause_of_a_failed_start_is_shown_once_and_without_its_evidence():
