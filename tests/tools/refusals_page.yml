@@ -94,6 +94,10 @@ The nodes' configuration:
       do: |
         If it changes neither store nor namespace, add it to `atlasdb_config_harmless_keys`.
     - cause: |
+        [A Java option](inventory.md#java-options) would undo the run's edit of the file.
+      do: |
+        Move the setting into the node's file, and restart the node without the option.
+    - cause: |
         The file has no AtlasDB block, or two.
       do: |
         Set `atlasdb_config_root`.
