@@ -48,14 +48,17 @@ def main():
                 found[finding.kind][seed] = finding
                 print(f"Seed {seed}: {finding.kind}", flush=True)
         shortest = [min(by_seed.values(), key=lambda finding: len(finding.story)) for by_seed in found.values()]
-        told = shortest if options.planner == "backups" else pool.imap(shrink, shortest)
-        for by_seed, finding in zip(found.values(), told, strict=True):
+        for by_seed, finding in zip(found.values(), pool.imap(shrink, shortest), strict=True):
             print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}")
             print(f"To repeat one: make histories PLANNER={options.planner} COUNT=1 FROM={next(iter(by_seed))}\n")
     failed = sum(map(len, found.values()))
     searched = f"{options.count} {options.planner} histories from the seed {options.first}"
     searched += f", with {runs['runs']} runs, of which {runs['acted']} have acted"
-    searched += f"; {runs['on Cassandra']} on Cassandra, {runs['excused']} with a stray that no run could know of"
+    searched += f"; {runs['on Cassandra']} on Cassandra"
+    if options.planner == "backups":
+        searched += f", {runs['unseen restores']} with a restore that nothing shows"
+    else:
+        searched += f", {runs['excused']} with a stray that no run could know of"
     print(f"{searched}; in {time.monotonic() - began:.0f} s; {failed} went wrong")
     return bool(failed)
 

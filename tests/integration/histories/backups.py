@@ -4,34 +4,71 @@
 
 """Histories in which somebody stops the nodes, and restores backups of the store, of TimeLock and of the files.
 
-The operator then does only what the status says. No timestamp may go back if the restore has left any evidence.
+The operator then believes all that it is told: it types the printed runs and starts, and follows held files. No
+timestamp may go back if anything shows the restore (restores.py).
 """
+
+from __future__ import annotations
 
 import copy
 import re
+from typing import NamedTuple
 
 from . import faults
-from .history import Event
+from .held_files import follow_held_files
+from .history import Command, Event
+from .restores import (
+    DUMP,
+    FILES,
+    HOSTS,
+    STORE,
+    TABLE,
+    TABLES,
+    TABLES_ALONE,
+    TIMELOCK,
+    can_be_seen,
+    delete_record,
+    enable_old_login,
+    get_counter,
+    get_highest_punch,
+    restore_part,
+)
 from .search import Draw
 from .world import BLOCK, CONFIG, INVALIDATED, Violation, parse
 
-STORE, TABLE, TIMELOCK, FILES, HOSTS = "the store", "the timestamp table", "TimeLock", "the files", "the whole hosts"
 STATUS = "status.yml -e timelock_fresh=true"
 CLOSING = "rehearse.yml -e timelock_rehearse_closes_store=true"
-_OF_EMBEDDED = [*["migrate.yml"] * 5, "rehearse.yml", CLOSING, "repair.yml -e timelock_repair_action=open"]
-_OF_MIGRATED = ["reverse.yml", "reverse.yml", STATUS]
+RAISE = "repair.yml -e timelock_repair_action=raise"
+_OF_EMBEDDED = [
+    *["migrate.yml"] * 5,
+    "rehearse.yml",
+    "rehearse.yml -e timelock_rehearse_rolling=true",
+    *[CLOSING] * 2,
+    "repair.yml -e timelock_repair_action=open",
+    f"{RAISE} -e timelock_highest_issued=NUMBER",
+]
+_OF_MIGRATED = [*["reverse.yml"] * 3, "server_list.yml"]
+_RENAME = "rename_namespace.yml -e timelock_rename_to=sales"
+_OF_UNFINISHED = ("resume.yml", "abort.yml")
+_UNASKED = ("resume.yml", "abort.yml", "migrate.yml", "rehearse.yml", "reverse.yml")
+_PARTS_OF_STORE = (STORE, STORE, DUMP, DUMP, TABLES, TABLES, TABLES, TABLES_ALONE, TABLE, TABLE)
 _FAULTS_OF_REPAIR = ("kill", "kill_in_flight", "lose_answer", "time_out", "lose_store", "lose_timelock")
-_MOST_COMMANDS = 7
+_START_BY_HAND = re.compile(r"On the host of (.*)")
+_MOST_COMMANDS = 8
 _MONTH_SECONDS = 30 * 86_400
 
 
 def back_up(world):
     """Return a copy of the ``world``, which then works on for a while."""
     backup = copy.deepcopy(world)
+    _work_for_two_minutes(world)
+    return backup
+
+
+def _work_for_two_minutes(world):
     for _minute in range(2):
         faults.use_up_block(world, None, None)
         world.pass_time(61)
-    return backup
 
 
 def work_for_a_month(world):
@@ -55,106 +92,246 @@ def restore(simulation, backups):
         host.client = None
     for part, backup in backups.items():
         simulation.story.append(f"Somebody restores {part} as of run {backup.runs}.")
-        _restore_part(world, part, copy.deepcopy(backup))
-    world.was_restored, world.is_rolled_back = True, False
-    if not _has_evidence(world):
-        simulation.story.append("Nothing is left that shows the later timestamps.")
-        world.highest = min(world.highest, _get_counter(world), max(number for _at, number in world.punches))
+        restore_part(world, part, backup)
+    world.was_restored = True
+    world.is_rolled_back = False
+    world.last_epoch_before_restore = max(host.epoch for host in world.hosts)
+    if not can_be_seen(world, backups):
+        _forget_lost_timestamps(simulation)
     world.pass_time(700)
 
 
-def _restore_part(world, part, backup):
-    if part in (STORE, TABLE):
-        world.store, world.bound = backup.store, backup.bound
-    if part == TABLE and world.cassandra:
-        world.cassandra.cells = backup.cassandra.cells if backup.cassandra else {}
-    if part == STORE:
-        world.record, world.punches, world.old_login_works = backup.record, backup.punches, backup.old_login_works
-        world.cassandra = backup.cassandra and backup.cassandra.moved_to(world)
-    if part == TIMELOCK:
-        world.namespaces = backup.namespaces
-    for host, old in zip(world.hosts, backup.hosts, strict=True):
-        if part == HOSTS:
-            host.files, host.epoch = old.files, old.epoch
-        if part in (FILES, HOSTS):
-            world.write(host, CONFIG, old.content)
+def _forget_lost_timestamps(simulation):
+    """Excuse the timestamps that nothing shows any more. Those that the store still shows must not be repeated."""
+    world = simulation.world
+    if get_counter(world) < world.highest:
+        simulation.story.append("Nothing is left that shows the later timestamps.")
+        simulation.counts["unseen restores"] += 1
+        world.highest = get_highest_punch(world)
 
 
-def _get_counter(world):
-    """Return the number above which a node would start with its present file."""
-    namespace = parse(world.hosts[0].content).namespace
-    return world.namespaces.get(namespace, 0) if namespace else world.bound
+class Backup(NamedTuple):
+    """An entry of a history: all is backed up under this ``name``. A busy service then uses up two blocks."""
+
+    name: str
+    is_busy: bool = False
+
+    def happen(self, simulation):
+        simulation.history = simulation.history.followed_by(self)
+        simulation.story.append(f"All is backed up as of run {simulation.world.runs}.")
+        simulation.backups[self.name] = copy.deepcopy(simulation.world)
+        if self.is_busy:
+            _work_for_two_minutes(simulation.world)
+
+    def shorter(self):
+        if self.is_busy:
+            yield self._replace(is_busy=False)
 
 
-def _has_evidence(world):
-    """The one rule: a node has seen a run that the record lacks, or the store still has the service's last punch."""
-    is_older = any(host.epoch > (world.record.epoch if world.record else 0) for host in world.hosts)
-    return is_older or max(number for _at, number in world.punches) > world.highest - BLOCK
+class Restore(NamedTuple):
+    """An entry of a history: a restore, and all that the operator does until the service is well.
+
+    The operator's steps are no entries of their own, since they depend on what the product prints.
+    """
+
+    parts: tuple[tuple[str, str], ...]
+    """Each part, with the name of its Backup."""
+    is_month_later: bool = False
+    unasked: str = ""
+    """A command that the operator types before it looks at the status."""
+    events: tuple[Event, ...] = ()
+    """What happens inside the operator's first run."""
+    follows_held_files: bool = False
+    """Whether the operator turns to the held files after that run."""
+
+    def happen(self, simulation, events_at=None):
+        """Let it happen. A draw passes ``events_at`` in place of the ``events``, and the history gets what came."""
+        if any(name not in simulation.backups for _part, name in self.parts):
+            return
+        before = simulation.history
+        try:
+            self._restore_and_react(simulation, events_at or Command("", self.events).get_events_at)
+        finally:
+            commands = [one for one in simulation.history.entries[len(before.entries) :] if isinstance(one, Command)]
+            events = tuple(event for command in commands for event in command.events)
+            simulation.history = before.followed_by(self._replace(events=events))
+
+    def _restore_and_react(self, simulation, events_at):
+        if self.is_month_later:
+            simulation.story.append("The service works for a month.")
+            work_for_a_month(simulation.world)
+        restore(simulation, {part: simulation.backups[name] for part, name in self.parts})
+        if self.unasked:
+            _type_run(simulation, self.unasked, events_at, self.follows_held_files)
+            follow_status(simulation)
+        else:
+            follow_status(simulation, events_at, self.follows_held_files)
+
+    def shorter(self):
+        for part in self.parts:
+            yield self._replace(parts=tuple(other for other in self.parts if other != part))
+        for event in self.events:
+            yield self._replace(events=tuple(other for other in self.events if other != event))
+        for field, default in self._field_defaults.items():
+            if getattr(self, field) != default:
+                yield self._replace(**{field: default})
 
 
-def follow_status(simulation, faults_of_run=None):
-    """Do what the status says until the service serves and is well, and return the commands. Or raise Violation."""
-    world, typed = simulation.world, []
-    for turn in range(_MOST_COMMANDS):
+def _no_events(_run, _call):
+    return ()
+
+
+def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False):
+    """Do what the status says until the service serves and is well, and return the commands. Or raise Violation.
+
+    The first run meets the ``faults_of_run``. A printed start is typed at once, whatever else the screen offers.
+    """
+    world = simulation.world
+    typed = []
+    for _turn in range(_MOST_COMMANDS):
         simulation.type(STATUS)
-        text, offers = simulation.screen.text, [offer for offer in simulation.screen.offers if offer.is_a_run]
+        text = simulation.screen.text
+        offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
+        if _type_printed_starts(simulation):
+            continue
         is_wrong = bool(re.search(r"(?m)^orders +wrong", text))
         if _would_repeat(world) and not (is_wrong or "timelock_repair_action" in text):
             raise Violation("the status is well while a start would repeat timestamps")
         if all(map(world.serves, world.hosts)) and not (is_wrong or offers or "kvs-identity" in text):
             return typed
         if command := _choose_command(simulation, offers):
+            _type_run(simulation, command, _no_events if typed else faults_of_run, follows_held_files)
             typed.append(command)
-            simulation.type(command, *([faults_of_run] if faults_of_run and not turn else []))
-            world.pass_time(700)
     raise Violation("the printed commands do not bring a restored service up")
+
+
+def _type_run(simulation, command, events_at, follows_held_files):
+    """Type the ``command``, and the starts on its last screen. Then turn to the held files that it has left."""
+    simulation.type(command, events_at)
+    _type_printed_starts(simulation)
+    if follows_held_files:
+        follow_held_files(simulation)
+    simulation.world.pass_time(700)
+
+
+def _type_printed_starts(simulation):
+    """Start the nodes for which the screen has a command, and return whether one of them then runs.
+
+    No guard of the simulator stands in the way, as it does for the fault "start": the screen alone answers for it.
+    """
+    world = simulation.world
+    lines = [line for offer in simulation.screen.offers if (line := _START_BY_HAND.match(offer.purpose))]
+    names = [name for line in lines for name in re.findall(r"orders-\d+", line[1])]
+    hosts = [host for host in map(world.host, names) if not host.client]
+    for host in hosts:
+        simulation.note_manual_step(f"the printed start of {host.name}.")
+        world.start(host)
+    if hosts:
+        world.pass_time(700)
+    return any(host.client for host in hosts)
 
 
 def _would_repeat(world):
     files = [parse(host.content) for host in world.hosts]
-    can_start = all(files) and (world.store == INVALIDATED) == bool(files[0].namespace)
-    return can_start and _get_counter(world) < world.highest
+    if not all(files):
+        return False
+    if namespace := files[0].namespace:
+        return world.store == INVALIDATED and world.namespaces.get(namespace, 0) < world.highest
+    return world.store != INVALIDATED and world.bound < world.highest
 
 
 def _choose_command(simulation, offers):
     """Return the command to type, or None after doing by hand what the status says."""
-    world, text = simulation.world, simulation.screen.text
+    world = simulation.world
+    text = simulation.screen.text
+    if "Could not connect to the database" in text and not world.old_login_works:
+        # The runbook says that no repair brings back a fence's logins.
+        simulation.note_manual_step("the node's log. It enables the login that a fence has disabled.")
+        enable_old_login(world)
     for offer in offers:
-        command = offer.command.replace("=NUMBER", f"={max(world.highest, world.bound) + 100 * BLOCK}")
+        command = offer.command.replace("=NUMBER", f"={_find_safe_number(world)}")
         if not offer.needs_a_fix:
             return command
         if "timelock_accept_unproven" in text and "repair" in command:
             return f"{command} -e timelock_accept_unproven=checked"
-    if re.search("On the host of|Bring the node into service first", text):
+    if "Delete the copied record" in text:
+        return _treat_store_as_copy(simulation)
+    if "Bring the node into service first" in text:
+        simulation.note_manual_step("Bring the node into service first.")
         for host in world.hosts:
-            simulation.happen(Event("start", host.name))
+            world.start(host)
     elif re.search("embedded file again|previous file|give the node the file with", text):
-        for host in world.hosts:
-            namespace = world.namespace
-            is_migrated = world.record and world.record.document["outcome"] in ("migrated", "renamed")
-            world.write(host, CONFIG, world.chart[namespace] if is_migrated else world.embedded_file(host, namespace))
-        simulation.story.append("The operator gives the nodes the files that the last recorded run has left.")
+        _give_files_of_last_run(simulation)
     elif offers:
         return offers[0].command + " -e timelock_adopt_namespace=true" * ("timelock-namespace-used" in text)
     return None
 
 
+def _find_safe_number(world):
+    return max(world.highest, world.bound) + 100 * BLOCK
+
+
+def _treat_store_as_copy(simulation):
+    """Take the steps of "The store is a copy" in the runbook. Return its repair, unless the status is to print that."""
+    world = simulation.world
+    simulation.note_manual_step("Delete the copied record.")
+    delete_record(world)
+    if parse(world.hosts[0].content).namespace:
+        return None
+    names = ",".join(host.name for host in world.hosts)
+    return f"{RAISE} -e timelock_highest_issued={_find_safe_number(world)} -e timelock_confirmed_down={names}"
+
+
+def _give_files_of_last_run(simulation):
+    world = simulation.world
+    is_migrated = world.record and world.record.document["outcome"] in ("migrated", "renamed")
+    for host in world.hosts:
+        content = world.chart[world.namespace] if is_migrated else world.embedded_file(host, world.namespace)
+        world.write(host, CONFIG, content)
+    simulation.story.append("The operator gives the nodes the files that the last recorded run has left.")
+
+
 class BackupDraw(Draw):
-    """Some runs without a fault, with a backup before and after each; then a restore, and a repair that may fail."""
+    """Some runs, with a backup before and after each; then a restore, and a first run after it that may fail."""
 
     def _act(self):
-        chance, simulation, world = self._random, self.simulation, self.simulation.world
-        backups = [back_up(world)]
-        renames = [] if world.is_on_cassandra else ["rename_namespace.yml -e timelock_rename_to=sales"]
-        for _run in range(chance.choice((1, 1, 2, 2, 3, 4))):
-            simulation.type(chance.choice([*_OF_MIGRATED, *renames] if world.store == INVALIDATED else _OF_EMBEDDED))
-            backups.append(back_up(world))
-        kinds = [chance.choice((STORE, STORE, STORE, TABLE)), TIMELOCK, chance.choice((FILES, FILES, FILES, HOSTS))]
-        same = chance.choice(backups) if chance.random() < 0.7 else None
-        restored = {part: same or chance.choice(backups) for part in chance.sample(kinds, chance.randint(1, 3))}
-        if chance.random() < 0.3:
-            simulation.story.append("The service works for a month.")
-            work_for_a_month(world)
-        restore(simulation, restored)
+        self._back_up()
+        for _run in range(self._random.choice((1, 1, 2, 2, 3, 4))):
+            self._run_to_its_end()
+            self._back_up()
         self._faults = list(_FAULTS_OF_REPAIR)
-        follow_status(simulation, self._inside(steps_of_run=4))
+        self._draw_restore().happen(self.simulation, self._inside(steps_of_run=4))
+
+    def _back_up(self):
+        name = f"backup {len(self.simulation.backups) + 1}"
+        # Beside a quiet service, the next run reads the very bound that the backup has.
+        Backup(name, is_busy=self._random.random() < 0.5).happen(self.simulation)
+
+    def _run_to_its_end(self):
+        """Type a run that suits the service. Some are killed, and then resumed or aborted."""
+        chance = self._random
+        world = self.simulation.world
+        of_migrated = _OF_MIGRATED if world.is_on_cassandra else [*_OF_MIGRATED, _RENAME]
+        command = chance.choice(of_migrated if world.store == INVALIDATED else _OF_EMBEDDED)
+        if chance.random() < 0.8:
+            self.simulation.type(command)
+            return
+        self._faults = ["kill"]
+        self.simulation.type(command, self._inside())
+        self.simulation.type(chance.choice(_OF_UNFINISHED))
+
+    def _draw_restore(self):
+        chance = self._random
+        names = list(self.simulation.backups)
+        of_nodes = chance.choice((FILES, FILES, FILES, HOSTS))
+        if chance.random() < 0.15:  # Everything but the record.
+            parts = [TABLES, TIMELOCK, of_nodes]
+        else:
+            parts = chance.sample([chance.choice(_PARTS_OF_STORE), TIMELOCK, of_nodes], chance.randint(1, 3))
+        of_all_parts = chance.choice(names) if chance.random() < 0.7 else None
+        return Restore(
+            parts=tuple((part, of_all_parts or chance.choice(names)) for part in parts),
+            is_month_later=chance.random() < 0.3,
+            unasked=chance.choice(_UNASKED) if chance.random() < 0.15 else "",
+            follows_held_files=chance.random() < 0.6,
+        )

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from collections.abc import Iterator
+from typing import NamedTuple, Protocol
 
 from .faults import FAULTS
 from .world import POSTGRES
@@ -36,11 +37,25 @@ class Command(NamedTuple):
     events: tuple[Event, ...] = ()
     sabotage: int = 0
 
+    def get_events_at(self, run, call):
+        """Return the events that are due before this ``call`` of the run's current step."""
+        return [event for event in self.events if (event.step, event.call) == (run.step, call)]
+
+
+class Episode(Protocol):
+    """An entry that plays itself, such as a restore with all that the operator does about it."""
+
+    def happen(self, simulation) -> None:
+        """Let it happen, and add it to the simulation's history."""
+
+    def shorter(self) -> Iterator[Episode]:
+        """Yield each episode that lacks one thing of this one."""
+
 
 class History(NamedTuple):
-    """``entries`` are events and commands. ``options`` name entries of OPTIONS, which stand in the inventory."""
+    """``entries`` happen in their order. ``options`` name entries of OPTIONS, which stand in the inventory."""
 
-    entries: tuple[Event | Command, ...]
+    entries: tuple[Event | Command | Episode, ...]
     nodes: int = 3
     options: tuple[str, ...] = ()
     names_itself: bool = False
@@ -51,6 +66,9 @@ class History(NamedTuple):
     """Whether runs may be sabotaged. Only what happens to the world is then judged, and not what a run says."""
     setup: str = POSTGRES
 
+    def followed_by(self, entry):
+        return self._replace(entries=(*self.entries, entry))
+
     def shorter(self):
         """Yield each history that lacks one thing of this one."""
         for at, entry in reversed(list(enumerate(self.entries))):
@@ -60,6 +78,8 @@ class History(NamedTuple):
                 yield self._replace(entries=(*before, entry._replace(sabotage=0), *after))
             for events in _without_one(entry.events) if isinstance(entry, Command) else ():
                 yield self._replace(entries=(*before, entry._replace(events=events), *after))
+            if not isinstance(entry, (Event, Command)):
+                yield from (self._replace(entries=(*before, episode, *after)) for episode in entry.shorter())
         yield from (self._replace(options=options) for options in _without_one(self.options))
 
 

@@ -45,7 +45,7 @@ class Store(interface.Store):
         pass
 
     def identity(self):
-        return {**_IDENTITY, "timeline": self._world.timeline}
+        return {**_IDENTITY, "timeline": self._world.timeline, "table_oid": self._world.table_oid}
 
     def read(self):
         world = self._world

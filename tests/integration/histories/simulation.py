@@ -77,6 +77,8 @@ class Simulation:
         self.story = [f"The service has {', and '.join(traits)}."]
         self.counts = collections.Counter()
         """How many of its "runs" were not of plan or status, and how many of those have "acted": they took the lock."""
+        self.backups = {}
+        """Copies of the world, by their names."""
         self.screen, self._typed, self._is_as_shown, self.wants_advice = Screen(), None, False, not history.is_hostile
 
     def begin(self, entries, migrated):
@@ -94,10 +96,10 @@ class Simulation:
         for entry in entries:
             if isinstance(entry, Event):
                 self.happen(entry)
+            elif isinstance(entry, Command):
+                self.type(entry.text, entry.get_events_at, entry.sabotage)
             else:
-                self.type(entry.text, lambda run, call, events=entry.events: [
-                    event for event in events if (event.step, event.call) == (run.step, call)
-                ], entry.sabotage)  # fmt: skip
+                entry.happen(self)
 
     def is_possible(self, event, run):
         fault, host = FAULTS[event.fault], self.world.host(event.host)
@@ -143,7 +145,7 @@ class Simulation:
         """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
         if not self.is_honest(text):
             return
-        self.history = self.history._replace(entries=(*self.history.entries, Command(text, (), sabotage)))
+        self.history = self.history.followed_by(Command(text, (), sabotage))
         self.story.append(f"The operator types {text}.")
         shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
         world, before, on_record = self.world, self._snapshot(), self._names_on_record()

@@ -127,6 +127,14 @@ def parse(content):
     return Configuration(namespace, login, block.get("initializeAsync", False), *election)
 
 
+class StoreAsLeft(NamedTuple):
+    """The store at a run's last write of the record, so as that run could know it."""
+
+    state: str
+    number: int
+    table_oid: int
+
+
 @dataclass(eq=False)
 class Client:
     """A process of AtlasDB. An idle one takes a timestamp only once a minute, to write it into the store."""
@@ -247,6 +255,11 @@ class World:
         self.has_true_record = True
         """False once a hostile run may have put nonsense on record, such as another namespace. Runs may then crash."""
         self.last_namespace, self.was_restored = SERVICE, False
+        self.table_oid = 1
+        """PostgreSQL gives a table another when it restores a dump."""
+        self.last_epoch_before_restore = 0
+        self.store_left_by_run = {}
+        """A StoreAsLeft for each epoch."""
         self.is_rolled_back = False
         """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
         self.chart = {}
@@ -368,6 +381,7 @@ class World:
             self._decide_which_strays_count()
             self._check_no_block_is_left(sides["permitted"].values())
         self.record = record
+        self.store_left_by_run[record.epoch] = StoreAsLeft(self.store, self.bound, self.table_oid)
         if takes_lock:
             self.last_to_lock, self.locked_at, self.record_of_standby = record.holder["run_id"], self.now, None
         for host in (host for host in self.hosts if takes_lock and host.client):
