@@ -19,6 +19,7 @@ from unittest import mock
 
 from support.of_the_tests.without_guards import module_of, rewritten
 
+from .backups import BackupDraw, Restore
 from .controller import simulating
 from .known import CASES, FORGETTING, NO_ONE_SOURCE, NO_SECOND_SERVICE, Edit
 from .search import Draw
@@ -89,12 +90,14 @@ def _search(seeds, what, name):
     """Return a line that tells the first of the ``seeds`` to go wrong with the edits of this ``name``."""
     migrated, is_rule, is_hostile = {}, what == "rules", what != "mends"
     oracles = mock.patch.object(World, "report_danger", lambda *_: None) if is_rule else contextlib.nullcontext()
+    has_restore = what == "mends" and any(isinstance(entry, Restore) for entry in CASES[name].history.entries)
+    draw = BackupDraw if has_restore else Draw
     with edited(_EDITS[what][name]), oracles:
-        findings = ((seed, one) for seed in seeds if (one := Draw(seed, migrated, is_hostile).judge()))
+        findings = ((seed, one) for seed in seeds if (one := draw(seed, migrated, is_hostile).judge()))
         seed, found = next(findings, (0, None))
     if not found:
         return f"not found in {len(seeds):4}  {name}"
-    if Draw(seed, {}, is_hostile).judge():
+    if draw(seed, {}, is_hostile).judge():
         return f"in doubt           {name}: the history of seed {seed} goes wrong in the product as it is"
     return f"found after {seed + 1:5}  {name}: {found.kind}"
 
