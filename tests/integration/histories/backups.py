@@ -299,6 +299,12 @@ class BackupDraw(Draw):
         for _run in range(self._random.choice((1, 1, 2, 2, 3, 4))):
             self._run_to_its_end()
             self._back_up()
+        self._restore()
+        if self._random.random() < 0.25:  # So that a restore also undoes a repair, or follows one.
+            self._back_up()
+            self._restore()
+
+    def _restore(self):
         self._faults = list(_FAULTS_OF_REPAIR)
         self._draw_restore().happen(self.simulation, self._inside(steps_of_run=4))
 

@@ -51,6 +51,7 @@ def _restore_store(world: World, part: str, backup: World) -> None:
         world.punches = backup.punches
     if part in (STORE, DUMP):
         world.record = backup.record
+        world.store_left_by_run = backup.store_left_by_run
     if part == TABLES_ALONE:
         delete_record(world)
     if part == STORE:
@@ -108,7 +109,7 @@ def can_be_seen(world: World, backups: Mapping[str, World]) -> bool:
         return True
     if not world.record:
         return False
-    left = world.store_left_by_run[world.record.epoch]
+    left = world.store_left_by_run
     has_later_run = world.record.epoch > epoch_of_backup
     if has_later_run and (left.state != world.store or left.number > world.bound):
         return True

@@ -258,8 +258,8 @@ class World:
         self.table_oid = 1
         """PostgreSQL gives a table another when it restores a dump."""
         self.last_epoch_before_restore = 0
-        self.store_left_by_run = {}
-        """A StoreAsLeft for each epoch."""
+        self.store_left_by_run = None
+        """The StoreAsLeft that belongs to the record."""
         self.is_rolled_back = False
         """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
         self.chart = {}
@@ -381,7 +381,7 @@ class World:
             self._decide_which_strays_count()
             self._check_no_block_is_left(sides["permitted"].values())
         self.record = record
-        self.store_left_by_run[record.epoch] = StoreAsLeft(self.store, self.bound, self.table_oid)
+        self.store_left_by_run = StoreAsLeft(self.store, self.bound, self.table_oid)
         if takes_lock:
             self.last_to_lock, self.locked_at, self.record_of_standby = record.holder["run_id"], self.now, None
         for host in (host for host in self.hosts if takes_lock and host.client):
