@@ -248,6 +248,9 @@ def _choose_command(simulation, offers):
         # The runbook says that no repair brings back a fence's logins.
         simulation.note_manual_step("the node's log. It enables the login that a fence has disabled.")
         enable_old_login(world)
+    if "config-other-timelock" in text:
+        simulation.note_manual_step("correct timelock_server_urls.")
+        world.servers = re.findall(r"https://[\d.]+:8421", world.hosts[0].content.decode())
     for offer in offers:
         command = offer.command.replace("=NUMBER", f"={_find_safe_number(world)}")
         if not offer.needs_a_fix:

@@ -84,10 +84,11 @@ def delete_record(world: World) -> None:
 
 
 def get_counter(world: World) -> int:
-    """Return the counter of the source that the store names: its own bound, or that of the recorded namespace."""
-    if world.store == INVALIDATED:
-        return world.namespaces.get(world.namespace, 0)
-    return world.bound
+    """Return the counter of the source that the store names: its own bound, or that of the service's namespace."""
+    if world.store != INVALIDATED:
+        return world.bound
+    namespace = world.namespace if world.record else world.last_namespace
+    return world.namespaces.get(namespace, 0)
 
 
 def get_highest_punch(world: World) -> int:
