@@ -10,21 +10,23 @@ import pytest
 
 from histories.backups import (
     CLOSING,
-    FILES,
+    RAISE,
     STATUS,
-    STORE,
-    TABLE,
-    TIMELOCK,
+    Backup,
     BackupDraw,
+    Restore,
     back_up,
     follow_status,
     restore,
     work_for_a_month,
 )
 from histories.controller import simulating
+from histories.held_files import follow_held_files
 from histories.history import Command, Event, History
-from histories.known import ONE, RENAME, THREE, Edit, killed
+from histories.known import CASES, ONE, RENAME, THREE, Edit, killed
 from histories.mutants import edited
+from histories.restores import DUMP, FILES, HOSTS, STORE, TABLE, TABLES, TABLES_ALONE, TIMELOCK
+from histories.search import replay
 from histories.simulation import Simulation
 from histories.world import (
     BLIND,
@@ -36,6 +38,7 @@ from histories.world import (
     OPENS_STORE,
     OWN_MIGRATION,
     POSTGRES,
+    WENT_BACK,
     Violation,
 )
 
@@ -185,6 +188,98 @@ def test_the_alarm_at_a_clients_own_migration_ends_with_the_printed_command():
     world.hosts[0].client = None
     world.start(world.hosts[0])
     assert follow_status(simulation) == ["repair.yml --limit orders -e timelock_repair_action=accept"]
+
+
+EACH_KIND_OF_RUN = {
+    "migration": ([], [Command(MIGRATE)]),
+    "rehearsal": ([], [Command("rehearse.yml")]),
+    "rolling rehearsal": ([], [Command("rehearse.yml -e timelock_rehearse_rolling=true")]),
+    "closing": ([], [Command(CLOSING)]),
+    "opening": ([Command(CLOSING)], [Command(REPAIR + "open")]),
+    "raise": ([], [Command(f"{RAISE} -e timelock_highest_issued=NUMBER")]),
+    "abort": ([], [killed(MIGRATE, "fast_forward"), Command("abort.yml")]),
+    "resume": ([], [killed(MIGRATE, "read_back"), Command("resume.yml")]),
+    "rollback": ([Command(MIGRATE)], [Command(REVERSE)]),
+    "rename": ([Command(MIGRATE)], [Command(RENAME)]),
+    "server list": ([Command(MIGRATE)], [Command("server_list.yml")]),
+}
+"""What goes before each, and its own commands."""
+AS_PEOPLE_RESTORE = [(STORE,), (DUMP,), (TABLES,), (TABLES_ALONE,), (TABLES, TIMELOCK, FILES)]
+
+
+@pytest.mark.long("draws")
+@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+@pytest.mark.parametrize("run", EACH_KIND_OF_RUN)
+def test_each_restore_from_before_and_after_each_kind_of_run_ends_well(run, setup):
+    earlier, commands = EACH_KIND_OF_RUN[run]
+    entries = (*earlier, Backup("before"), *commands, Backup("after", is_busy=True))
+    restores = [
+        Restore(tuple((part, backup) for part in parts))
+        for parts in AS_PEOPLE_RESTORE
+        for backup in ("before", "after")
+    ]
+    findings = [replay(History((*entries, one), setup=setup)) for one in restores]
+    assert [finding.story for finding in findings if finding] == []
+
+
+@pytest.mark.parametrize(
+    ("before", "later", "parts", "setup", "is_excused"),
+    [
+        ([CLOSING], [], [STORE], POSTGRES, True),
+        ([CLOSING], [], [TABLES], CASSANDRA, True),
+        ([CLOSING], [], [TABLES], POSTGRES, False),
+        ([], ["rehearse.yml"], [TABLES], CASSANDRA, False),
+        ([], ["rehearse.yml"], [STORE], POSTGRES, False),
+        ([], ["rehearse.yml"], [STORE, HOSTS], POSTGRES, True),
+        ([MIGRATE], [], [STORE, TIMELOCK], POSTGRES, True),
+        ([MIGRATE], [], [TIMELOCK], POSTGRES, False),
+        ([MIGRATE], [REVERSE], [TABLES_ALONE, FILES], POSTGRES, False),
+        ([MIGRATE], [REVERSE, MIGRATE], [TABLES_ALONE, TIMELOCK], POSTGRES, True),
+    ],
+)
+def test_the_judge_excuses_only_a_restore_that_leaves_no_sign(before, later, parts, setup, is_excused):
+    simulation = restored(before, later, parts, setup=setup)
+    assert bool(simulation.counts["unseen restores"]) == is_excused
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "no start is printed for tables that were restored beside the record",
+        "the held file of a repair offers no release",
+    ],
+)
+def test_without_its_mend_the_operator_of_a_restore_is_led_to_repeat_a_timestamp(name):
+    history, without_mend = CASES[name]
+    with edited(without_mend):
+        finding = replay(history)
+    assert finding.kind == WENT_BACK
+    assert "The operator follows" in finding.story
+
+
+def test_the_held_files_of_a_migration_release_the_nodes_unless_the_store_was_restored_since():
+    simulation = after()
+    simulation.replay([killed(MIGRATE, "fast_forward")])
+    follow_held_files(simulation)
+    assert all(map(simulation.world.serves, simulation.world.hosts))
+
+    simulation = after()
+    backup = back_up(simulation.world)
+    simulation.replay([killed(MIGRATE, "fast_forward")])
+    restore(simulation, {TABLES: backup})
+    follow_held_files(simulation)
+    assert not any(host.client for host in simulation.world.hosts)
+
+
+def test_a_node_with_the_file_from_before_a_rename_is_not_turned_away_but_repeats_timestamps():
+    world = after(MIGRATE, RENAME).world
+    world.pass_time(600)
+    node = world.hosts[0]
+    node.client = None
+    world.write(node, CONFIG, world.chart["orders"])
+    with pytest.raises(Violation) as raised:
+        world.start(node)
+    assert raised.value.kind == WENT_BACK
 
 
 @pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 400), marks=pytest.mark.long("draws"))], ids=str)

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from .backups import CLOSING, Backup, Restore
 from .history import Command, Event, History
+from .restores import TABLE, TABLES
 from .world import BLIND, CASSANDRA, FENCE, OWN_MIGRATION, POOLED
 
 
@@ -309,5 +311,20 @@ CASES = {
         Edit("planning/nodes.py", "self.is_verified and not self.may_be_starting"),
         Edit("planning/turns.py", "node.serving.may_be_stopped", "not node.serves"),
         Edit("procedures/rolling.py", 'bool(probe.get("may_be_stopped"))', 'not probe["serves"]'),
+    ),
+    "no start is printed for tables that were restored beside the record": _case(
+        [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],
+        Edit("gate/restores.py", "if not store.is_live or not has_embedded_node:", "if True:"),
+        Edit("gate/restores.py", "if not store.is_live or covers(store.number, recorded):", "if True:"),
+        Edit("readings.py", 'max(int(self.record.get("seen_bound", 0)), int(self.entry.get("own_bound", 0)))', "0"),
+        Edit("planning/next_command.py", "check_start_by_hand(service, by_hand)"),
+        Edit("planning/checks/node_checks.py", "check_start_by_hand(service, [node.name])", "None"),
+        nodes=1,
+    ),
+    "the held file of a repair offers no release": _case(
+        [Backup("early", is_busy=True),
+         Restore(((TABLE, "early"),), events=(Event("kill", None, "raise_bound"),), follows_held_files=True)],
+        Edit("node/files/hold.py", "if playbook == REPAIR:", "if False:"),
+        Edit("node/files/hold.py", "not in (MIGRATE, REHEARSE):", "not in (MIGRATE, REHEARSE, REPAIR):"),
     ),
 }  # fmt: skip
