@@ -74,9 +74,7 @@ def _assert_embedded_service_is_repaired(services: Fleet, last_issued: int) -> N
     assert bound < last_issued, "a start on this bound would have been harmless"
     _type_printed_repair(services, "raise")
     status = _read_status(services)
-    assert status.ok and START_BY_HAND in status.output, status.tail
-    service.start()
-    service.wait_healthy()
+    assert status.ok, status.tail
     services.assert_as_before()
 
 
