@@ -27,7 +27,6 @@ from .restores import (
     TABLES_ALONE,
     TIMELOCK,
     can_be_seen,
-    delete_record,
     enable_old_login,
     get_counter,
     get_highest_punch,
@@ -54,7 +53,7 @@ _UNASKED = ("resume.yml", "abort.yml", "migrate.yml", "rehearse.yml", "reverse.y
 _PARTS_OF_STORE = (STORE, STORE, DUMP, DUMP, TABLES, TABLES, TABLES, TABLES_ALONE, TABLE, TABLE)
 _FAULTS_OF_REPAIR = ("kill", "kill_in_flight", "lose_answer", "time_out", "lose_store", "lose_timelock")
 _START_BY_HAND = re.compile(r"On the host of (.*)")
-_MOST_COMMANDS = 8
+_MOST_COMMANDS = 9
 _MONTH_SECONDS = 30 * 86_400
 
 
@@ -188,9 +187,13 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
     """
     world = simulation.world
     typed = []
+    options = ""
     for _turn in range(_MOST_COMMANDS):
-        simulation.type(STATUS)
+        simulation.type(STATUS + options)
         text = simulation.screen.text
+        if "If it is no copy" in text:  # Hosts from a backup know as little of the record as a copy's nodes do.
+            options = " -e timelock_accept_identity=restored"
+            continue
         offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
         if _type_printed_starts(simulation):
             continue
@@ -200,7 +203,7 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
         if all(map(world.serves, world.hosts)) and not (is_wrong or offers or "kvs-identity" in text):
             return typed
         if command := _choose_command(simulation, offers):
-            _type_run(simulation, command, _no_events if typed else faults_of_run, follows_held_files)
+            _type_run(simulation, command + options, _no_events if typed else faults_of_run, follows_held_files)
             typed.append(command)
     raise Violation("the printed commands do not bring a restored service up")
 
@@ -248,17 +251,16 @@ def _choose_command(simulation, offers):
         # The runbook says that no repair brings back a fence's logins.
         simulation.note_manual_step("the node's log. It enables the login that a fence has disabled.")
         enable_old_login(world)
-    if "config-other-timelock" in text:
+    servers_in_file = re.findall(r"https://[\d.]+:8421", world.hosts[0].content.decode())
+    if "config-other-timelock" in text and servers_in_file:
         simulation.note_manual_step("correct timelock_server_urls.")
-        world.servers = re.findall(r"https://[\d.]+:8421", world.hosts[0].content.decode())
+        world.servers = servers_in_file
     for offer in offers:
-        command = offer.command.replace("=NUMBER", f"={_find_safe_number(world)}")
+        command = offer.command.replace("=NUMBER", f"={max(world.highest, world.bound) + 100 * BLOCK}")
         if not offer.needs_a_fix:
             return command
         if "timelock_accept_unproven" in text and "repair" in command:
             return f"{command} -e timelock_accept_unproven=checked"
-    if "Delete the copied record" in text:
-        return _treat_store_as_copy(simulation)
     if "Bring the node into service first" in text:
         simulation.note_manual_step("Bring the node into service first.")
         for host in world.hosts:
@@ -268,21 +270,6 @@ def _choose_command(simulation, offers):
     elif offers:
         return offers[0].command + " -e timelock_adopt_namespace=true" * ("timelock-namespace-used" in text)
     return None
-
-
-def _find_safe_number(world):
-    return max(world.highest, world.bound) + 100 * BLOCK
-
-
-def _treat_store_as_copy(simulation):
-    """Take the steps of "The store is a copy" in the runbook. Return its repair, unless the status is to print that."""
-    world = simulation.world
-    simulation.note_manual_step("Delete the copied record.")
-    delete_record(world)
-    if parse(world.hosts[0].content).namespace:
-        return None
-    names = ",".join(host.name for host in world.hosts)
-    return f"{RAISE} -e timelock_highest_issued={_find_safe_number(world)} -e timelock_confirmed_down={names}"
 
 
 def _give_files_of_last_run(simulation):
@@ -312,6 +299,8 @@ class BackupDraw(Draw):
         self._draw_restore().happen(self.simulation, self._inside(steps_of_run=4))
 
     def _back_up(self):
+        while self.simulation.world.late:  # No call is under way for as long as a backup and a restore take.
+            self.simulation.happen(Event("arrive"))
         name = f"backup {len(self.simulation.backups) + 1}"
         # Beside a quiet service, the next run reads the very bound that the backup has.
         Backup(name, is_busy=self._random.random() < 0.5).happen(self.simulation)

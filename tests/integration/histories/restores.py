@@ -9,7 +9,7 @@ import copy
 from collections.abc import Mapping
 
 from .servers import Cassandra
-from .world import CONFIG, INVALIDATED, World, parse
+from .world import CONFIG, INVALIDATED, OPEN, World, parse
 
 STORE = "the store"
 """A snapshot of the database's disks. It has the record, the logins and the tables' identity of its time."""
@@ -53,7 +53,7 @@ def _restore_store(world: World, part: str, backup: World) -> None:
         world.record = backup.record
         world.store_left_by_run = backup.store_left_by_run
     if part == TABLES_ALONE:
-        delete_record(world)
+        world.record = None
     if part == STORE:
         world.old_login_works = backup.old_login_works
         world.table_oid = backup.table_oid
@@ -74,13 +74,8 @@ def _restore_rows(world: World, part: str, backup: World) -> None:
     if part == DUMP:
         present.record = old.record
     if part == TABLES_ALONE:
+        present.record = None
         present.has_record_table = False
-
-
-def delete_record(world: World) -> None:
-    world.record = None
-    if world.cassandra:
-        world.cassandra.record = None
 
 
 def get_counter(world: World) -> int:
@@ -112,7 +107,8 @@ def can_be_seen(world: World, backups: Mapping[str, World]) -> bool:
         return False
     left = world.store_left_by_run
     has_later_run = world.record.epoch > epoch_of_backup
-    if has_later_run and (left.state != world.store or left.number > world.bound):
+    lacks_closing_or_invalidation = left.state not in (OPEN, world.store)
+    if has_later_run and (lacks_closing_or_invalidation or left.number > world.bound):
         return True
     has_new_table = left.table_oid != world.table_oid and not world.is_on_cassandra
     return has_new_table and world.store != INVALIDATED
