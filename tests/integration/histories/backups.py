@@ -187,13 +187,9 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
     """
     world = simulation.world
     typed = []
-    options = ""
     for _turn in range(_MOST_COMMANDS):
-        simulation.type(STATUS + options)
+        simulation.type(STATUS)
         text = simulation.screen.text
-        if "If it is no copy" in text:  # Hosts from a backup know as little of the record as a copy's nodes do.
-            options = " -e timelock_accept_identity=restored"
-            continue
         offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
         if _type_printed_starts(simulation):
             continue
@@ -203,7 +199,7 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
         if all(map(world.serves, world.hosts)) and not (is_wrong or offers or "kvs-identity" in text):
             return typed
         if command := _choose_command(simulation, offers):
-            _type_run(simulation, command + options, _no_events if typed else faults_of_run, follows_held_files)
+            _type_run(simulation, command, _no_events if typed else faults_of_run, follows_held_files)
             typed.append(command)
     raise Violation("the printed commands do not bring a restored service up")
 
@@ -256,11 +252,13 @@ def _choose_command(simulation, offers):
         simulation.note_manual_step("correct timelock_server_urls.")
         world.servers = servers_in_file
     for offer in offers:
-        command = offer.command.replace("=NUMBER", f"={max(world.highest, world.bound) + 100 * BLOCK}")
+        command = offer.command.replace("=NUMBER", f"={_find_safe_number(world)}")
         if not offer.needs_a_fix:
             return command
         if "timelock_accept_unproven" in text and "repair" in command:
             return f"{command} -e timelock_accept_unproven=checked"
+    if "If it is no copy" in text:
+        return _build_repair_of_own_store(world)
     if "Bring the node into service first" in text:
         simulation.note_manual_step("Bring the node into service first.")
         for host in world.hosts:
@@ -270,6 +268,23 @@ def _choose_command(simulation, offers):
     elif offers:
         return offers[0].command + " -e timelock_adopt_namespace=true" * ("timelock-namespace-used" in text)
     return None
+
+
+def _find_safe_number(world):
+    return max(world.highest, world.bound) + 100 * BLOCK
+
+
+def _build_repair_of_own_store(world):
+    """Return the repair that the runbook demands after a restore, for a store that the status takes for a copy.
+
+    Hosts from a backup know as little of the record as a copy's nodes do. The operator vouches only that the store is
+    the service's own, and only to the repair: it has not kept every commit.
+    """
+    action = "invalidate" if parse(world.hosts[0].content).namespace else "raise"
+    return (
+        f"repair.yml -e timelock_repair_action={action} -e timelock_highest_issued={_find_safe_number(world)}"
+        " -e timelock_accept_identity=restored"
+    )
 
 
 def _give_files_of_last_run(simulation):

@@ -21,7 +21,7 @@ _NUMBERED_LINE = re.compile(r"(?m)^#   \d+\. (.*)$")
 
 
 class Release(NamedTuple):
-    """What a held file offers: if all ``conditions`` are true, move the ``kept`` file back and delete the ``marker``."""
+    """A held file's offer: if all ``conditions`` are true, move the ``kept`` file back and delete the ``marker``."""
 
     conditions: list[str]
     kept: str

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Real stores are restored with their own tools. The operator types what the status prints, and no timestamp repeats."""
+"""Real stores are restored with their own tools. No timestamp repeats if the operator follows the status."""
 
 from __future__ import annotations
 
