@@ -84,8 +84,11 @@ def work_for_a_month(world):
     world.pass_time(_MONTH_SECONDS)
 
 
-def restore(simulation, backups):
-    """Stop the nodes, and restore each part from its copy of the world in ``backups``."""
+def restore(simulation, backups, has_read_runbook=False):
+    """Stop the nodes, and restore each part from its copy of the world in ``backups``.
+
+    If nothing shows the restore, an operator who ``has_read_runbook`` repairs it unasked, and nothing is excused.
+    """
     world = simulation.world
     for host in world.hosts:
         host.client = None
@@ -95,9 +98,13 @@ def restore(simulation, backups):
     world.was_restored = True
     world.is_rolled_back = False
     world.last_epoch_before_restore = max(host.epoch for host in world.hosts)
-    if not can_be_seen(world, backups):
-        _forget_lost_timestamps(simulation)
     world.pass_time(700)
+    if can_be_seen(world, backups):
+        return
+    if has_read_runbook and _would_repeat(world):
+        _repair_as_runbook_demands(simulation)
+    else:
+        _forget_lost_timestamps(simulation)
 
 
 def _forget_lost_timestamps(simulation):
@@ -142,6 +149,7 @@ class Restore(NamedTuple):
     """What happens inside the operator's first run."""
     follows_held_files: bool = False
     """Whether the operator turns to the held files after that run."""
+    has_read_runbook: bool = False
 
     def happen(self, simulation, events_at=None):
         """Let it happen. A draw passes ``events_at`` in place of the ``events``, and the history gets what came."""
@@ -159,7 +167,7 @@ class Restore(NamedTuple):
         if self.is_month_later:
             simulation.story.append("The service works for a month.")
             work_for_a_month(simulation.world)
-        restore(simulation, {part: simulation.backups[name] for part, name in self.parts})
+        restore(simulation, {part: simulation.backups[name] for part, name in self.parts}, self.has_read_runbook)
         if self.unasked:
             _type_run(simulation, self.unasked, events_at, self.follows_held_files)
             follow_status(simulation)
@@ -193,6 +201,9 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
         offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
         if _type_printed_starts(simulation):
             continue
+        if "If it is no copy" in text:
+            _repair_own_store(simulation)
+            continue
         is_wrong = bool(re.search(r"(?m)^orders +wrong", text))
         if _would_repeat(world) and not (is_wrong or "timelock_repair_action" in text):
             raise Violation("the status is well while a start would repeat timestamps")
@@ -204,7 +215,7 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
     raise Violation("the printed commands do not bring a restored service up")
 
 
-def _type_run(simulation, command, events_at, follows_held_files):
+def _type_run(simulation, command, events_at=_no_events, follows_held_files=False):
     """Type the ``command``, and the starts on its last screen. Then turn to the held files that it has left."""
     simulation.type(command, events_at)
     _type_printed_starts(simulation)
@@ -257,8 +268,6 @@ def _choose_command(simulation, offers):
             return command
         if "timelock_accept_unproven" in text and "repair" in command:
             return f"{command} -e timelock_accept_unproven=checked"
-    if "If it is no copy" in text:
-        return _build_repair_of_own_store(world)
     if "Bring the node into service first" in text:
         simulation.note_manual_step("Bring the node into service first.")
         for host in world.hosts:
@@ -274,17 +283,30 @@ def _find_safe_number(world):
     return max(world.highest, world.bound) + 100 * BLOCK
 
 
-def _build_repair_of_own_store(world):
-    """Return the repair that the runbook demands after a restore, for a store that the status takes for a copy.
+def _repair_own_store(simulation):
+    """Repair a store that the status takes for a copy, since hosts from a backup know nothing of its record.
 
-    Hosts from a backup know as little of the record as a copy's nodes do. The operator vouches only that the store is
-    the service's own, and only to the repair: it has not kept every commit.
+    The operator vouches only to the repair that the store is the service's own: it has not kept every commit.
     """
-    action = "invalidate" if parse(world.hosts[0].content).namespace else "raise"
-    return (
-        f"repair.yml -e timelock_repair_action={action} -e timelock_highest_issued={_find_safe_number(world)}"
-        " -e timelock_accept_identity=restored"
-    )
+    _repair_as_runbook_demands(simulation, " -e timelock_accept_identity=restored")
+    if simulation.screen.refused:  # It is on TimeLock by its record, and only the nodes' files are old.
+        _give_files_of_last_run(simulation)
+
+
+def _repair_as_runbook_demands(simulation, options=""):
+    """Run the repair with a safe number, as the runbook demands after a restore that the status may not see.
+
+    If the plan refuses it, do what that screen says.
+    """
+    world = simulation.world
+    action = "fast-forward" if parse(world.hosts[0].content).namespace else "raise"
+    number = f" -e timelock_highest_issued={_find_safe_number(world)}"
+    _type_run(simulation, f"repair.yml -e timelock_repair_action={action}{number}{options}")
+    if not simulation.screen.refused:
+        return
+    offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
+    if command := _choose_command(simulation, offers):
+        _type_run(simulation, command + options)
 
 
 def _give_files_of_last_run(simulation):
@@ -347,4 +369,5 @@ class BackupDraw(Draw):
             is_month_later=chance.random() < 0.3,
             unasked=chance.choice(_UNASKED) if chance.random() < 0.15 else "",
             follows_held_files=chance.random() < 0.6,
+            has_read_runbook=self._habits.random() < 0.5,
         )
