@@ -102,6 +102,8 @@ def _name_unseen_client(service: ServiceFacts) -> str | None:
 
 
 def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
+    if repetition := _advise_repair_asked_for(service, findings):
+        return repetition
     advice, action = _advise_on_runs(service, plan, findings), choose_repair(asking(service, Choice()))
     has_way_on = advice.do and not advice.refusals and (service.record.has_unfinished_run or action == RAISE)
     if action is None or has_way_on:
@@ -112,14 +114,31 @@ def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding
     return advice._replace(do=command, repair=command, refusals=refusals, again=None, start=(), stay_held=())
 
 
+def _advise_repair_asked_for(service: ServiceFacts, findings: Sequence[Finding]) -> NextCommandAdvice | None:
+    """Return the advice to repeat this run's repair, if the operator's number shows that it is still needed.
+
+    Only that number may tell of a restored backup. Any other command would start the nodes below it.
+    """
+    action = service.request.repair_action
+    number = service.request.highest_issued
+    if not (action and number) or service.record.has_unfinished_run:
+        return None
+    if not repair.plan_actions(service).changes_store:
+        return None
+    command, refusals = _plan_repair_command(service, action, findings, number)
+    if any(refusal["code"] == repair.UNSUITABLE for refusal in refusals):
+        return None
+    return NextCommandAdvice(do=command, repair=command, refusals=refusals)
+
+
 def _plan_repair_command(
-    service: ServiceFacts, action: str, findings: Sequence[Finding]
+    service: ServiceFacts, action: str, findings: Sequence[Finding], named_number: str | None = None
 ) -> tuple[PlaybookCommand, Sequence[Mapping[str, Any]]]:
     """Return the command for a repair, with the number and the confirmations that it needs; and what refuses it."""
     choice = Choice(repair=True, repair_action=action)
     options = [Variable(REPAIR_OPTION, action)]
-    if repair.needs_number(asking(service, choice)):
-        choice = choice._replace(highest_issued=str(service.store_reading.highest + 1))
+    if named_number or repair.needs_number(asking(service, choice)):
+        choice = choice._replace(highest_issued=named_number or str(service.store_reading.highest + 1))
         options.append(Variable(HIGHEST_ISSUED_OPTION, NUMBER_PLACEHOLDER))
     down = list_nodes_to_confirm_down(service)
     unread = [name for name in down if name not in [node.name for node in service.readable_nodes]]

@@ -246,6 +246,7 @@ def test_the_judge_excuses_only_a_restore_that_leaves_no_sign(before, later, par
     "name",
     [
         "no start is printed for tables that were restored beside the record",
+        "a repair that is refused is not followed by a start below its number",
         "the held file of a repair offers no release",
     ],
 )
@@ -255,6 +256,16 @@ def test_without_its_mend_the_operator_of_a_restore_is_led_to_repeat_a_timestamp
         finding = replay(history)
     assert finding.kind == WENT_BACK
     assert "The operator follows" in finding.story
+
+
+def test_a_refused_fast_forward_is_printed_again_in_place_of_a_run_that_would_start_the_nodes():
+    simulation = restored([MIGRATE], [], [STORE, TIMELOCK])
+    simulation.world.servers = [*simulation.world.servers, "https://127.0.9.4:8421"]
+    simulation.type(f"{REPAIR}fast-forward -e timelock_highest_issued=90000000")
+    assert "config-other-timelock" in simulation.screen.refused
+    assert [offer.command for offer in simulation.screen.offers] == [
+        "repair.yml --limit orders -e timelock_repair_action=fast-forward -e timelock_highest_issued=NUMBER"
+    ]
 
 
 def test_the_held_files_of_a_migration_release_the_nodes_unless_the_store_was_restored_since():

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from .backups import CLOSING, Backup, Restore
 from .history import Command, Event, History
-from .restores import TABLE, TABLES
+from .restores import STORE, TABLE, TABLES
 from .world import BLIND, CASSANDRA, FENCE, OWN_MIGRATION, POOLED
 
 
@@ -320,6 +320,10 @@ CASES = {
         Edit("planning/next_command.py", "check_start_by_hand(service, by_hand)"),
         Edit("planning/checks/node_checks.py", "check_start_by_hand(service, [node.name])", "None"),
         nodes=1,
+    ),
+    "a repair that is refused is not followed by a start below its number": _case(
+        [Backup("early", is_busy=True), Restore(((STORE, "early"),), has_read_runbook=True)],
+        Edit("planning/next_command.py", "repetition := _advise_repair_asked_for(service, findings)"),
     ),
     "the held file of a repair offers no release": _case(
         [Backup("early", is_busy=True),
