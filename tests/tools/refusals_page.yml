@@ -430,9 +430,15 @@ The bound:
     *Plan of a repair, or of a rollback with `timelock_lost`.* `timelock_highest_issued` is more than 10^14 above every
     number that the run has read. [That jump](runbook.md#a-safe-number) would stall AtlasDB's sweep for two days or
     more.
-  bound-below-record: |
-    *Plan, window, status.* The bound is lower than one that a run has recorded. Embedded nodes would issue the
-    timestamps in between again.
+  bound-below-record:
+    - cause: |
+        *Plan, window, status.* The bound is lower than one that a run has recorded. Embedded nodes would issue the
+        timestamps in between again.
+    - cause: |
+        No embedded node serves, and the store [may be from a backup](how-it-stays-safe.md#a-restored-store).
+      do: |
+        Start no node. If the database was only moved, with every commit, give that reason in
+        `timelock_accept_identity`. Otherwise run [the repair](runbook.md#somebody-restored-a-backup) `raise`.
   bound-contradicted: |
     *Plan, window, status.* The store contains a timestamp above the bound, in AtlasDB's table `_punch` or in
     Cassandra's column 0x7472. If a node was on TimeLock while the store was active, the number came from TimeLock: see

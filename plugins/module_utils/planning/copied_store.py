@@ -195,5 +195,6 @@ def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
         found = f"the store is {'closed' if is_closed else 'invalidated'}, but has no record of a run that did that"
     else:
         return []
-    do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}. If not, no action is needed"
+    otherwise = "follow the other messages" if is_amiss else "no action is needed"
+    do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}. If not, {otherwise}"
     return [build_note(f"{found}. The database may be a copy from another installation, such as production. {do}")]

@@ -381,8 +381,9 @@ argument_specs:
         type: str
         default: ""
         description: The reason for resuming an unfinished run although the identity of its store has changed
-          (C(kvs-identity)), such as after a failover. The new store must have everything that the old store had
-          committed. The plan shows the reason.
+          (C(kvs-identity)), such as after a failover, or for starting embedded nodes after their database was moved
+          (C(bound-below-record)). The new store must have everything that the old store had committed. The plan shows
+          the reason.
       timelock_accept_start_risk:
         type: str
         default: ""

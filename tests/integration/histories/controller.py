@@ -24,6 +24,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import (
     epochs,
     live_bound,
     recording,
+    restores,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_check, module_base
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
@@ -84,6 +85,7 @@ _INVENTORY = {
 _RULES_OF_GATE = (
     changes.decide_write, changes.check_start, recording.require_transition, epochs.require_permit,
     bound_rules.require_handover_of_bound, live_bound.decide_live_bound, bound_rules.require_embedded_service,
+    restores.require_may_lock,
 )  # fmt: skip
 ENVIRONMENT.filters.update(
     (f"atlasdb.timelock.{name}", function)
