@@ -75,13 +75,20 @@ def test_the_status_names_the_waiting_node_and_its_advice_leads_to_a_migration(c
         assert "orders-3 waits, and does not serve" in simulation.screen.text
     assert "Give these nodes their embedded file again" in simulation.screen.text
 
-    restart_with(world, world.embedded_file(world.hosts[-1]))
+    early = world.hosts[-1]
+    world.write(early, CONFIG, world.embedded_file(early))
+    early.client = None
     simulation.type(status)
     assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
-    for offer in simulation.screen.offers:
-        if "repair.yml" in offer.command:
-            assert counter == "above the bound"
-            simulation.type(offer.command)
+    repairs = [offer.command for offer in simulation.screen.offers if "repair.yml" in offer.command]
+    assert bool(repairs) == (counter == "above the bound")
+    for command in repairs:
+        simulation.type(command)
+        simulation.type(status)
+    assert "Bring the node into service first" in simulation.screen.text, simulation.screen.text
+    world.start(early)
+    simulation.type(status)
+    assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
     simulation.type("migrate.yml -e timelock_adopt_namespace=true")
     assert world.store == INVALIDATED, simulation.screen.text
 

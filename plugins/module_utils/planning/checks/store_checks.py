@@ -192,7 +192,7 @@ def _is_only_waiting_node_above_bound(service: ServiceFacts, known: KnownNumbers
 
 
 _RAISE_ABOVE_WAITING_ADVICE = (
-    "The nodes that serve can keep running. Give a node that still waits its embedded file, and restart it. Then raise"
+    "The nodes that serve can keep running. Give a node that still waits its embedded file, and stop it. Then raise"
     " the bound with the repair that the status prints: no other run can begin before that."
 )
 

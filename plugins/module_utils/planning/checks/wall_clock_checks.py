@@ -392,8 +392,8 @@ def note_punches_of_waiting_nodes(service: ServiceFacts) -> Findings:
     )
     waiting = list_waiting_nodes(service) if service.store.get("guarded") else []
     if names := ", ".join(node.name for node in waiting):
-        return [build_note(f"{found} {names} waits, and does not serve: restart it with its embedded file")]
-    return [build_note(f"{found} If such a node still runs, restart it with its embedded file")]
+        return [build_note(f"{found} {names} waits, and does not serve: give it its embedded file, and stop it")]
+    return [build_note(f"{found} If such a node still runs, give it its embedded file, and stop it")]
 
 
 def note_timelock_clock_skew(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
