@@ -20,8 +20,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.pr
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.sockets import Sockets
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.processes.test_procfs import proc
-from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
+
+from ....refusing import refused
+from .processes.test_procfs import proc
 
 # Above every number that Linux gives a process.
 OWN, OTHER, WRAPPER = 5_000_001, 5_000_002, 5_000_003

@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+from ..planning import fleets
 
 RUN_ID = "20261122T180454Z-1046d7"
 NODES = ["orders-1", "orders-2", "orders-3"]

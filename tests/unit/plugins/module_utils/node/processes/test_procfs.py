@@ -6,7 +6,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Process, Processes
-from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
+
+from .....refusing import refused
 
 
 def proc(
