@@ -82,11 +82,12 @@ def test_the_status_names_the_waiting_node_and_its_advice_leads_to_a_migration(c
     assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
     repairs = [offer.command for offer in simulation.screen.offers if "repair.yml" in offer.command]
     assert bool(repairs) == (counter == "above the bound")
-    for command in repairs:
-        simulation.type(command)
-        simulation.type(status)
-    assert "Bring the node into service first" in simulation.screen.text, simulation.screen.text
-    world.start(early)
+    if repairs:
+        simulation.type(repairs[0])
+    else:
+        assert "Bring the node into service first" in simulation.screen.text, simulation.screen.text
+        world.start(early)
+    assert all(map(world.serves, world.hosts))
     simulation.type(status)
     assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
     simulation.type("migrate.yml -e timelock_adopt_namespace=true")
