@@ -8,10 +8,8 @@ from __future__ import annotations
 
 import math
 import secrets
-import shutil
 import signal
 import sys
-import tempfile
 from collections import Counter
 from pathlib import Path
 
@@ -19,7 +17,7 @@ import psycopg
 import pytest
 from psycopg import sql
 
-from lab.postgres import Postgres
+from lab.postgres import Postgres, temporary_server
 from tools.checks import durations
 from tools.checks.parts import PARTS
 
@@ -184,16 +182,8 @@ def _rows(session: psycopg.Connection, statements: tuple) -> list:
 @pytest.fixture(scope="session")
 def postgres():
     """The server. Whoever pauses or breaks it mends it again."""
-    folder = Path(tempfile.mkdtemp(prefix="pg-"))
-    folder.chmod(0o755)
-    server = Postgres(folder, {})
-    try:
-        server.create(100)
-        server.start()
+    with temporary_server() as server:
         yield server
-    finally:
-        server.stop()
-        shutil.rmtree(folder, ignore_errors=True)
 
 
 @pytest.fixture(scope="session")

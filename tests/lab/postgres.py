@@ -18,7 +18,10 @@ import shutil
 import signal
 import stat
 import subprocess
+import tempfile
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import psycopg
@@ -202,6 +205,21 @@ class Postgres:
             )
             session.execute(sql.SQL("CREATE DATABASE {0} OWNER {0}").format(sql.Identifier(name)))
         return password
+
+
+@contextmanager
+def temporary_server(binaries: Path | None = None) -> Iterator[Postgres]:
+    """A running server, which is removed afterwards."""
+    folder = Path(tempfile.mkdtemp(prefix="pg-"))
+    folder.chmod(0o755)
+    server = Postgres(folder, {}, binaries)
+    try:
+        server.create(100)
+        server.start()
+        yield server
+    finally:
+        server.stop()
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 def _children(process: Process) -> list[Process]:

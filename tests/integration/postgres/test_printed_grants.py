@@ -12,8 +12,6 @@ so Debian's server is tried too. LAB_POSTGRES may name the folder of another Pos
 from __future__ import annotations
 
 import os
-import shutil
-import tempfile
 import time
 from contextlib import closing, suppress
 from dataclasses import replace
@@ -31,7 +29,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import int
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres_store
 
-from lab.postgres import SUPERUSER, Postgres
+from lab.postgres import SUPERUSER, temporary_server
 from support.databases.arrangements import BOUND, PARTS, TABLES, ArrangedDatabase, Arrangement
 from support.fleets.fleet import wait_for
 
@@ -76,17 +74,8 @@ def find_programs(origin: str) -> Path | None:
 @pytest.fixture(scope="module", params=ORIGINS)
 def server(request):
     """A server of its own, since the advice depends on all of a server's roles."""
-    programs = find_programs(request.param)
-    folder = Path(tempfile.mkdtemp(prefix="pg-"))
-    folder.chmod(0o755)
-    made = Postgres(folder, {}, programs)
-    try:
-        made.create(100)
-        made.start()
-        yield made
-    finally:
-        made.stop()
-        shutil.rmtree(folder, ignore_errors=True)
+    with temporary_server(find_programs(request.param)) as running:
+        yield running
 
 
 class Operator:

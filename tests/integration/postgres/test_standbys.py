@@ -77,7 +77,7 @@ def kvs(servers, monkeypatch):
     streaming(servers, "near", "far")
     rows(
         servers.primary,
-        "REVOKE pg_read_all_stats FROM orders; ALTER ROLE orders RESET ALL; SET ROLE orders; DROP TABLE IF EXISTS"
+        "ALTER ROLE orders RESET ALL; SET ROLE orders; DROP TABLE IF EXISTS"
         f" _timestamp; CREATE TABLE _timestamp AS SELECT {BOUND}::int8 AS last_allocated",
         "orders",
     )
@@ -231,9 +231,14 @@ def test_a_login_that_is_not_shown_how_far_a_standby_is_learns_the_right_that_it
     (finding,) = findings(kvs)
     assert finding["code"] is None and "reaches the standby near." in finding["found"]
     assert having(invalidate(kvs)) == {"far": (False, True), "near": (False, None)}
+    assert "a login of its own" in finding["do"] and "GRANT" not in finding["do"]
+
+    rows(servers.primary, f"CREATE ROLE migrator LOGIN PASSWORD '{servers.password}' IN ROLE orders")
+    of_the_run = {**kvs, "user": "migrator", "service_user": "orders"}
+    (finding,) = findings(of_the_run)
     rows(servers.primary, finding["do"].partition(": ")[2].rstrip("."))
-    assert findings(kvs) == []
-    assert having(restore(kvs)) == {"far": (False, True), "near": (False, True)}
+    assert findings(of_the_run) == []
+    assert having(restore(of_the_run)) == {"far": (False, True), "near": (False, True)}
 
 
 def test_the_transaction_that_waits_for_the_standbys_holds_up_no_node(servers, kvs):
