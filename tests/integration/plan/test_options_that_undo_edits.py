@@ -31,7 +31,7 @@ def _restart(node: Node, java_options: str) -> None:
 def test_the_option_is_named_although_it_is_declared_harmless_and_the_run_works_without_it(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         (node,) = services.nodes
-        services.set(atlasdb_config_harmless_keys=[LEADER_OPTION, SERVERS_OPTION])
+        services.set(atlasdb_config_harmless_keys=[LEADER_OPTION])
         _restart(node, f"-D{LEADER_OPTION}=https://localhost:3828")
         services.rest()
         assert f"The Java option {LEADER_OPTION} would undo" in " ".join(services.refused().reasons)
@@ -41,7 +41,7 @@ def test_the_option_is_named_although_it_is_declared_harmless_and_the_run_works_
         services.migrate()
 
         _restart(node, f"-D{SERVERS_OPTION}={','.join(lab.timelock.urls)}")
-        services.set(timelock_server_urls=lab.timelock.urls[:2])
+        services.set(atlasdb_config_harmless_keys=[SERVERS_OPTION], timelock_server_urls=lab.timelock.urls[:2])
         process = node.process()
         run = services.play("server_list.yml")
         assert f"The Java option {SERVERS_OPTION} would undo" in " ".join(run.reasons), run.tail
