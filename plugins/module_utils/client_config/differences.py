@@ -21,7 +21,7 @@ _MAX_ROUNDS = 8
 """How often a stretch is divided further. Each round reads it again; what is left then counts as changed."""
 
 
-class Change(NamedTuple):
+class LineEdit(NamedTuple):
     """The old lines from ``old_start`` up to ``old_end`` give way to the new ones from ``new_start`` to ``new_end``."""
 
     old_start: int
@@ -35,15 +35,15 @@ class Hunk(NamedTuple):
 
     start: int
     end: int
-    changes: list[Change]
+    changes: list[LineEdit]
 
 
-def find_changes(old: Sequence[str], new: Sequence[str]) -> list[Change]:
+def find_changes(old: Sequence[str], new: Sequence[str]) -> list[LineEdit]:
     """Return the changes that turn the lines ``old`` into ``new``, in their order."""
-    return list(_narrow_down(old, new, Change(0, len(old), 0, len(new)), _MAX_ROUNDS))
+    return list(_narrow_down(old, new, LineEdit(0, len(old), 0, len(new)), _MAX_ROUNDS))
 
 
-def group_into_hunks(changes: Sequence[Change], old_length: int) -> list[Hunk]:
+def group_into_hunks(changes: Sequence[LineEdit], old_length: int) -> list[Hunk]:
     """Return the ``changes`` of a file with ``old_length`` lines, with the usual context."""
     hunks: list[Hunk] = []
     for change in changes:
@@ -94,7 +94,7 @@ def _format_range(start: int, end: int) -> str:
     return f"{first},{end - start}"
 
 
-def _narrow_down(old: Sequence[str], new: Sequence[str], stretch: Change, rounds: int) -> Iterator[Change]:
+def _narrow_down(old: Sequence[str], new: Sequence[str], stretch: LineEdit, rounds: int) -> Iterator[LineEdit]:
     """Yield the changes within ``stretch``: pair lines that both sides have, and compare what lies between them."""
     stretch = _strip_equal_ends(old, new, stretch)
     if stretch.old_start == stretch.old_end and stretch.new_start == stretch.new_end:
@@ -108,12 +108,12 @@ def _narrow_down(old: Sequence[str], new: Sequence[str], stretch: Change, rounds
     new_start = stretch.new_start
     for old_end, new_end in [*pairs, (stretch.old_end, stretch.new_end)]:
         if old_start < old_end or new_start < new_end:
-            yield from _narrow_down(old, new, Change(old_start, old_end, new_start, new_end), rounds - 1)
+            yield from _narrow_down(old, new, LineEdit(old_start, old_end, new_start, new_end), rounds - 1)
         old_start = old_end + 1
         new_start = new_end + 1
 
 
-def _strip_equal_ends(old: Sequence[str], new: Sequence[str], stretch: Change) -> Change:
+def _strip_equal_ends(old: Sequence[str], new: Sequence[str], stretch: LineEdit) -> LineEdit:
     old_start, old_end, new_start, new_end = stretch
     while old_start < old_end and new_start < new_end and old[old_start] == new[new_start]:
         old_start += 1
@@ -121,10 +121,10 @@ def _strip_equal_ends(old: Sequence[str], new: Sequence[str], stretch: Change) -
     while old_start < old_end and new_start < new_end and old[old_end - 1] == new[new_end - 1]:
         old_end -= 1
         new_end -= 1
-    return Change(old_start, old_end, new_start, new_end)
+    return LineEdit(old_start, old_end, new_start, new_end)
 
 
-def _pair_lines(old: Sequence[str], new: Sequence[str], stretch: Change) -> list[tuple[int, int]]:
+def _pair_lines(old: Sequence[str], new: Sequence[str], stretch: LineEdit) -> list[tuple[int, int]]:
     """Return the old and the new number of each line that both sides of ``stretch`` have once, in the old order.
 
     If there is no such line, the first of several equal lines is paired with the first, and so on.

@@ -18,7 +18,7 @@ from __future__ import annotations
 import bisect
 from collections.abc import Sequence
 
-from .differences import CONTEXT_LINES, Change, Hunk, find_changes, index_lines, join_hunks
+from .differences import CONTEXT_LINES, Hunk, LineEdit, find_changes, index_lines, join_hunks
 from .secrecy import Secrecy
 
 _NEAREST_PLACES = 20
@@ -109,7 +109,7 @@ class _Cutter:
         """Return the numbers of the old lines of YAML that stay as they are, under the same keys."""
         anchors = []
         start = 0
-        end_of_file = Change(self._length, self._length, len(self._new.lines), len(self._new.lines))
+        end_of_file = LineEdit(self._length, self._length, len(self._new.lines), len(self._new.lines))
         for change in [*self._changes, end_of_file]:
             shift = change.new_start - change.old_start
             for number in range(start, change.old_start):
@@ -128,7 +128,7 @@ class _Cutter:
             hunks.append(hunk)
         return hunks
 
-    def _find_start(self, change: Change) -> int:
+    def _find_start(self, change: LineEdit) -> int:
         old_depth = self._old.measure_next_depth(change.old_start)
         continues_block = self._new.measure_next_depth(change.new_start) > old_depth
         if not continues_block:
@@ -136,7 +136,7 @@ class _Cutter:
         position = bisect.bisect_left(self._anchors, change.old_start)
         return self._anchors[position - 1] if position else 0
 
-    def _find_end(self, change: Change) -> int:
+    def _find_end(self, change: LineEdit) -> int:
         position = bisect.bisect_left(self._anchors, change.old_end)
         end = self._anchors[position] + 1 if position < len(self._anchors) else self._length
         while end < min(change.old_end + CONTEXT_LINES, self._length) and self._secrecy[end] == Secrecy.NONE:
