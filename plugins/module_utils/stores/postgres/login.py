@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from ..interface import LoginState
 from .driver import sql
-from .roles import Catalog, Remedy, Role
+from .roles import Catalog, CatalogRole, SqlRemedy
 from .withheld import query_rows_if_allowed
 
 
@@ -45,9 +45,9 @@ def _replicas(cursor, login: str) -> list:
     return sorted(name or "an unnamed client" for (name,) in rows or [])
 
 
-def _missing(catalog: Catalog, role: Role, own_role: Role, replicates: bool) -> list:
+def _missing(catalog: Catalog, role: CatalogRole, own_role: CatalogRole, replicates: bool) -> list:
     """The statements that would let the collection's login, which is no superuser, alter the role and end sessions."""
-    remedy = Remedy(catalog)
+    remedy = SqlRemedy(catalog)
     catalog.cursor.execute(
         "SELECT rolcreaterole, pg_has_role('pg_signal_backend', 'USAGE'),"
         " (SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc WHERE proname = 'pg_terminate_backend')"
@@ -69,7 +69,9 @@ def _missing(catalog: Catalog, role: Role, own_role: Role, replicates: bool) -> 
     return remedy.statements
 
 
-def _explain_need_of_other_login(catalog: Catalog, role: Role, own_role: Role, lacks_rights: bool) -> str | None:
+def _explain_need_of_other_login(
+    catalog: Catalog, role: CatalogRole, own_role: CatalogRole, lacks_rights: bool
+) -> str | None:
     """Why the collection's login should not be given what it lacks to shut the role out; None if it may."""
     if role.is_superuser and not own_role.is_superuser:
         return f"{role.name} is a superuser, which only a superuser can disable."

@@ -11,7 +11,7 @@ use new tables too, since the service may go back to it.
 from __future__ import annotations
 
 from .driver import Cursor
-from .roles import Catalog, Remedy, Role, Schema, Table
+from .roles import Catalog, CatalogRole, CatalogSchema, CatalogTable, SqlRemedy
 
 _DATA_PRIVILEGES = ("SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE")
 
@@ -37,7 +37,14 @@ def list_missing_use(
 class _Succession:
     """Collects what the connected login needs to follow the role ``old`` in the ``schema``."""
 
-    def __init__(self, catalog: Catalog, schema: Schema, timestamp_table: str, old: Role, looker: Role | None) -> None:
+    def __init__(
+        self,
+        catalog: Catalog,
+        schema: CatalogSchema,
+        timestamp_table: str,
+        old: CatalogRole,
+        looker: CatalogRole | None,
+    ) -> None:
         self._catalog = catalog
         self._schema = schema
         self._bound_owners = [table.owner for table in catalog.list_tables(schema, timestamp_table)]
@@ -46,7 +53,7 @@ class _Succession:
         self._looker = looker
         self._new = catalog.own_role()
         self._login = catalog.own_login()
-        self.remedy = Remedy(catalog)
+        self.remedy = SqlRemedy(catalog)
 
     def get_tables(self) -> None:
         catalog = self._catalog
@@ -63,7 +70,7 @@ class _Succession:
         else:
             self._take_tables(lacking, lacks_schema)
 
-    def show_sessions_to(self, looker: Role) -> None:
+    def show_sessions_to(self, looker: CatalogRole) -> None:
         """Let the ``looker`` see where the new login connects from."""
         catalog = self._catalog
         statistics = catalog.find_role("pg_read_all_stats")
@@ -72,10 +79,10 @@ class _Succession:
         may_join = not self._login.is_administrator and not catalog.is_member(self._login, looker)
         self.remedy.join(looker, self._login if may_join else statistics)
 
-    def _is_lacking(self, table: Table) -> bool:
+    def _is_lacking(self, table: CatalogTable) -> bool:
         return self._must_own(table) or bool(self._list_lacking_privileges(table))
 
-    def _must_own(self, table: Table) -> bool:
+    def _must_own(self, table: CatalogTable) -> bool:
         if not self._is_owned_by_old_role(table):
             return False
         if not self._old.is_administrator:
@@ -84,15 +91,15 @@ class _Succession:
         is_own_metadata = table.name == "_metadata" and not self._has_prefix
         return table.owner in (self._old.oid, *self._bound_owners) or is_own_metadata
 
-    def _is_owned_by_old_role(self, table: Table) -> bool:
+    def _is_owned_by_old_role(self, table: CatalogTable) -> bool:
         return self._catalog.has_rights_of(self._old, self._catalog.role(table.owner))
 
-    def _list_lacking_privileges(self, table: Table) -> list[str]:
+    def _list_lacking_privileges(self, table: CatalogTable) -> list[str]:
         lacking = self._catalog.list_lacking([self._new], table, *_DATA_PRIVILEGES)
         never_had = self._catalog.list_lacking([self._old], table, *lacking)
         return [privilege for privilege in lacking if privilege not in never_had]
 
-    def _act_as_old_role(self, tables: list[Table]) -> None:
+    def _act_as_old_role(self, tables: list[CatalogTable]) -> None:
         """Let the new login do just what the old one does. What it makes then belongs to the old role."""
         catalog, login, old = self._catalog, self._login, self._old
         if not catalog.may_become(login, old):
@@ -104,7 +111,7 @@ class _Succession:
             if table.owner == login.oid and not self._is_owned_by_old_role(table):
                 self.remedy.hand_over(table, old)
 
-    def _take_tables(self, tables: list[Table], schema_privileges: list[str]) -> None:
+    def _take_tables(self, tables: list[CatalogTable], schema_privileges: list[str]) -> None:
         """Give the new login these ``tables``, and nothing else of an old one that is an administrator."""
         catalog, new = self._catalog, self._new
         # The service may go back to the old login, and the run must be able to alter the timestamp table.

@@ -18,7 +18,7 @@ from ...refusal import Refusal
 from .. import lock
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from .attached_code import check_code_on_creation, require_no_code
-from .roles import Catalog, Remedy, Role
+from .roles import Catalog, CatalogRole, SqlRemedy
 from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
@@ -64,7 +64,7 @@ def oid(cursor) -> int | None:
     return cursor.fetchone()[0]
 
 
-def get_write_rights(catalog: Catalog, remedy: Remedy, keeper: Role | None = None) -> None:
+def get_write_rights(catalog: Catalog, remedy: SqlRemedy, keeper: CatalogRole | None = None) -> None:
     """Add to the ``remedy`` what lets the login keep a record here. It has, or gets, the rights of the ``keeper``."""
     (row,) = catalog.cursor.execute(_RIGHTS_SQL, {"schema": SCHEMA, "keeper": keeper and keeper.name}).fetchall()
     has_schema, may_make_schema, lacked_on_schema, lacked_on_table = row
@@ -79,7 +79,7 @@ def get_write_rights(catalog: Catalog, remedy: Remedy, keeper: Role | None = Non
 
 def _require_rights(cursor) -> None:
     catalog = Catalog(cursor)
-    remedy = Remedy(catalog)
+    remedy = SqlRemedy(catalog)
     get_write_rights(catalog, remedy)
     lock.require_rights(remedy.statements)
 

@@ -21,7 +21,7 @@ from .attached_code import may_give_to_service
 from .driver import Cursor
 from .record import LET_ALL_READ, SCHEMA
 from .replayed_locks import may_standby_replay_locks
-from .roles import Catalog, Remedy
+from .roles import Catalog, SqlRemedy
 from .withheld import execute_if_accepted, query_rows_if_allowed
 
 _ACCESS_SQL = """
@@ -119,7 +119,7 @@ def check_record_access(cursor: Cursor, oid: int | None) -> list[Finding]:
 
 
 def _spell(catalog: Catalog, statements: Sequence[str], needed_roles: list[int]) -> str:
-    remedy = Remedy(catalog)
+    remedy = SqlRemedy(catalog)
     for statement in statements:
         remedy.add(statement, *needed_roles)
     return "; ".join(remedy.statements)

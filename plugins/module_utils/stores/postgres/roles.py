@@ -55,7 +55,7 @@ WHERE nspname = %(schema)s AND relkind IN ('r', 'p') AND (%(all)s OR relname = %
 """
 
 
-class Role(NamedTuple):
+class CatalogRole(NamedTuple):
     """A role of PostgreSQL. ``quoted`` is its name in a statement."""
 
     oid: int
@@ -67,7 +67,7 @@ class Role(NamedTuple):
     inherits: bool
 
 
-class Schema(NamedTuple):
+class CatalogSchema(NamedTuple):
     """A schema, its name in a statement, and the oid of its owner."""
 
     oid: int
@@ -76,14 +76,14 @@ class Schema(NamedTuple):
     owner: int
 
 
-class Table(NamedTuple):
+class CatalogTable(NamedTuple):
     """A table, its qualified name in a statement, and the oid of its owner."""
 
     oid: int
     name: str
     quoted: str
     owner: int
-    schema: Schema
+    schema: CatalogSchema
 
 
 class Catalog:
@@ -93,44 +93,44 @@ class Catalog:
         self.cursor = cursor
         self.has_membership_options = cursor.connection.info.server_version >= _MEMBERSHIP_OPTIONS_SINCE
         self.may_become_option = "SET" if self.has_membership_options else "MEMBER"
-        self._roles: dict[int, Role] = {}
+        self._roles: dict[int, CatalogRole] = {}
 
-    def role(self, oid: int) -> Role:
+    def role(self, oid: int) -> CatalogRole:
         if oid not in self._roles:
             (row,) = self.cursor.execute(f"{_ROLES} WHERE oid = %s::oid", (oid,)).fetchall()
-            self._roles[oid] = Role(*row)
+            self._roles[oid] = CatalogRole(*row)
         return self._roles[oid]
 
-    def find_role(self, name: str | None) -> Role | None:
+    def find_role(self, name: str | None) -> CatalogRole | None:
         row = self.cursor.execute(f"{_ROLES} WHERE rolname = %s", (name,)).fetchone()
-        return Role(*row) if row else None
+        return CatalogRole(*row) if row else None
 
-    def own_login(self) -> Role:
+    def own_login(self) -> CatalogRole:
         (row,) = self.cursor.execute(f"{_ROLES} WHERE rolname = session_user").fetchall()
-        return Role(*row)
+        return CatalogRole(*row)
 
-    def own_role(self) -> Role:
+    def own_role(self) -> CatalogRole:
         """Return the role that this session acts as."""
         (row,) = self.cursor.execute(f"{_ROLES} WHERE rolname = current_user").fetchall()
-        return Role(*row)
+        return CatalogRole(*row)
 
     def read_default_role(self, login: str) -> str:
         """Return the ``role`` setting of ``login``."""
         return (read_login_settings(self.cursor, login) or {}).get("role", "none")
 
-    def find_acting_role(self, login: str) -> Role | None:
+    def find_acting_role(self, login: str) -> CatalogRole | None:
         """Return the role that sessions of ``login`` act as; None if there is no such login."""
         return self.find_role(find_effective_role(self.cursor, login, self.read_default_role(login)))
 
-    def find_schema(self, name: str | None) -> Schema | None:
+    def find_schema(self, name: str | None) -> CatalogSchema | None:
         query = "SELECT oid::bigint, nspname, quote_ident(nspname), nspowner::bigint FROM pg_namespace"
         row = self.cursor.execute(f"{query} WHERE nspname = %s", (name,)).fetchone()
-        return Schema(*row) if row else None
+        return CatalogSchema(*row) if row else None
 
-    def list_tables(self, schema: Schema, name: str | None = None) -> list[Table]:
+    def list_tables(self, schema: CatalogSchema, name: str | None = None) -> list[CatalogTable]:
         """Return all tables of the ``schema``, or only the one with that ``name``."""
         rows = self.cursor.execute(_TABLES, {"schema": schema.name, "name": name, "all": name is None}).fetchall()
-        return [Table(oid, table, quoted, owner, schema) for oid, table, quoted, owner in rows]
+        return [CatalogTable(oid, table, quoted, owner, schema) for oid, table, quoted, owner in rows]
 
     def read_database(self) -> tuple[str, int]:
         """Return this database's name in a statement, and the oid of its owner."""
@@ -138,39 +138,39 @@ class Catalog:
         ((quoted, owner),) = self.cursor.execute(query).fetchall()
         return quoted, owner
 
-    def is_member(self, member: Role, role: Role) -> bool:
+    def is_member(self, member: CatalogRole, role: CatalogRole) -> bool:
         """Return whether ``member`` is in ``role`` in any way. Two roles cannot be members of each other."""
         return self._holds("pg_has_role", member, role.oid, "MEMBER")
 
-    def has_rights_of(self, member: Role, role: Role) -> bool:
+    def has_rights_of(self, member: CatalogRole, role: CatalogRole) -> bool:
         return self._holds("pg_has_role", member, role.oid, "USAGE")
 
-    def may_become(self, member: Role, role: Role) -> bool:
+    def may_become(self, member: CatalogRole, role: CatalogRole) -> bool:
         return self._holds("pg_has_role", member, role.oid, self.may_become_option)
 
-    def may_administer(self, member: Role, role: Role) -> bool:
+    def may_administer(self, member: CatalogRole, role: CatalogRole) -> bool:
         return self._holds("pg_has_role", member, role.oid, "MEMBER WITH ADMIN OPTION")
 
-    def list_lacking(self, roles: list[Role], on: Schema | Table, *privileges: str) -> list[str]:
+    def list_lacking(self, roles: list[CatalogRole], on: CatalogSchema | CatalogTable, *privileges: str) -> list[str]:
         """Return those ``privileges`` that none of the ``roles`` has."""
-        function = "has_table_privilege" if isinstance(on, Table) else "has_schema_privilege"
+        function = "has_table_privilege" if isinstance(on, CatalogTable) else "has_schema_privilege"
         return [one for one in privileges if not any(self._holds(function, role, on.oid, one) for role in roles)]
 
-    def list_lacking_on_all_columns(self, role: Role, table: Table, *privileges: str) -> list[str]:
+    def list_lacking_on_all_columns(self, role: CatalogRole, table: CatalogTable, *privileges: str) -> list[str]:
         """Return those ``privileges`` that the ``role`` has neither on the ``table`` nor on any of its columns."""
         return [one for one in privileges if not self._holds("has_any_column_privilege", role, table.oid, one)]
 
-    def _holds(self, function: str, role: Role, oid: int, privilege: str) -> bool:
+    def _holds(self, function: str, role: CatalogRole, oid: int, privilege: str) -> bool:
         query = f"SELECT {function}(%s::oid, %s::oid, %s)"
         return self.cursor.execute(query, (role.oid, oid, privilege)).fetchone() == (True,)
 
 
-class Remedy:
+class SqlRemedy:
     """Collects statements for an administrator, in the order in which they must run."""
 
     def __init__(self, catalog: Catalog) -> None:
         self._catalog = catalog
-        self._joined: set[tuple[Role, Role]] = set()
+        self._joined: set[tuple[CatalogRole, CatalogRole]] = set()
         self.statements: list[str] = []
 
     def add(self, statement: str, *needed_roles: int) -> None:
@@ -184,16 +184,16 @@ class Remedy:
             if text not in self.statements:
                 self.statements.append(text)
 
-    def grant(self, privileges: list[str], on: Schema | Table, role: Role) -> None:
+    def grant(self, privileges: list[str], on: CatalogSchema | CatalogTable, role: CatalogRole) -> None:
         """Give the ``role`` these ``privileges``, if there are any."""
         if not privileges:
             return
-        if isinstance(on, Table):
+        if isinstance(on, CatalogTable):
             self.add(f"GRANT {', '.join(privileges)} ON {on.quoted} TO {role.quoted}", *self._list_owners(on))
         else:
             self.add(f"GRANT {', '.join(privileges)} ON SCHEMA {on.quoted} TO {role.quoted}", on.owner)
 
-    def join(self, member: Role, role: Role) -> None:
+    def join(self, member: CatalogRole, role: CatalogRole) -> None:
         """Give ``member`` the rights of ``role``."""
         self._joined.add((member, role))
         grant = f"GRANT {role.quoted} TO {member.quoted}"
@@ -206,7 +206,7 @@ class Remedy:
         if not member.inherits:
             self.add(f"ALTER ROLE {member.quoted} INHERIT")
 
-    def hand_over(self, table: Table, role: Role) -> None:
+    def hand_over(self, table: CatalogTable, role: CatalogRole) -> None:
         """Make the ``role`` the owner of the ``table``. Whoever has used it as its owner can still read and write."""
         owner = self._catalog.role(table.owner)
         if not owner.is_superuser:
@@ -216,13 +216,13 @@ class Remedy:
         if self._loses_table(owner, role):
             self.add(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {table.quoted} TO {owner.quoted}")
 
-    def _loses_table(self, owner: Role, successor: Role) -> bool:
+    def _loses_table(self, owner: CatalogRole, successor: CatalogRole) -> bool:
         if owner.is_superuser:  # Its members are no superusers.
             members = self._catalog.cursor.execute("SELECT FROM pg_auth_members WHERE roleid = %s::oid", (owner.oid,))
             return bool(members.rowcount)
         return (owner, successor) not in self._joined and not self._catalog.has_rights_of(owner, successor)
 
-    def _list_owners(self, table: Table) -> list[int]:
+    def _list_owners(self, table: CatalogTable) -> list[int]:
         """Return the roles whose rights it takes to name the ``table`` and to change it."""
         lacks_schema = self._catalog.list_lacking([self._catalog.role(table.owner)], table.schema, "USAGE")
         return [table.owner, table.schema.owner] if lacks_schema else [table.owner]

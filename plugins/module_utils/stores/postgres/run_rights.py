@@ -9,13 +9,13 @@ from __future__ import annotations
 from . import record as postgres_record, server as postgres_server
 from .driver import Cursor
 from .punch import punch_table_name
-from .roles import Catalog, Remedy, Role, Schema, Table
+from .roles import Catalog, CatalogRole, CatalogSchema, CatalogTable, SqlRemedy
 
 
 def list_missing_rights(cursor: Cursor, schema_name: str | None, table_name: str, service_login: str) -> list[str]:
     """See Store.missing_rights. Nothing is granted that an earlier statement of the list brings with it."""
     catalog = Catalog(cursor)
-    remedy, own_role = Remedy(catalog), catalog.own_role()
+    remedy, own_role = SqlRemedy(catalog), catalog.own_role()
     keeper = own_role
     if schema := catalog.find_schema(schema_name):
         for table in catalog.list_tables(schema, table_name):
@@ -27,7 +27,9 @@ def list_missing_rights(cursor: Cursor, schema_name: str | None, table_name: str
     return remedy.statements
 
 
-def _get_owners_rights(catalog: Catalog, remedy: Remedy, table: Table, own_role: Role, service_login: str) -> Role:
+def _get_owners_rights(
+    catalog: Catalog, remedy: SqlRemedy, table: CatalogTable, own_role: CatalogRole, service_login: str
+) -> CatalogRole:
     """Let us alter the timestamp ``table``. Return the role that owns it afterwards, or ours for an administrator."""
     owner = catalog.role(table.owner)
     if catalog.has_rights_of(own_role, owner):
@@ -40,10 +42,10 @@ def _get_owners_rights(catalog: Catalog, remedy: Remedy, table: Table, own_role:
     return keeper
 
 
-def _choose_owner(catalog: Catalog, owner: Role, own_role: Role, service: Role) -> Role:
+def _choose_owner(catalog: Catalog, owner: CatalogRole, own_role: CatalogRole, service: CatalogRole) -> CatalogRole:
     """Return who should own the timestamp table: our role, or one that we can join for no more than a service has."""
 
-    def may_join(role: Role) -> bool:
+    def may_join(role: CatalogRole) -> bool:
         return not role.is_administrator and not catalog.is_member(role, own_role)
 
     if service == own_role:
@@ -56,7 +58,9 @@ def _choose_owner(catalog: Catalog, owner: Role, own_role: Role, service: Role) 
     return service if may_join(service) else own_role
 
 
-def _get_read_rights(catalog: Catalog, remedy: Remedy, schema: Schema, table_name: str, roles: list[Role]) -> None:
+def _get_read_rights(
+    catalog: Catalog, remedy: SqlRemedy, schema: CatalogSchema, table_name: str, roles: list[CatalogRole]
+) -> None:
     """Let the first of the ``roles``, which gets the rights of the others, read what lies beside the bound."""
     remedy.grant(catalog.list_lacking(roles, schema, "USAGE"), schema, roles[0])
     for punch in catalog.list_tables(schema, punch_table_name(table_name)):

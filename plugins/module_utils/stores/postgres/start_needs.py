@@ -16,7 +16,7 @@ from ...findings import WOULD_NOT_START, Finding
 from ...node.postgres.client import APPLICATION_NAME
 from ..interface import StartingClients
 from .driver import Cursor
-from .roles import Catalog, Remedy, Role, Schema
+from .roles import Catalog, CatalogRole, CatalogSchema, SqlRemedy
 from .settings import read_login_settings
 from .withheld import query_rows_if_allowed
 
@@ -52,7 +52,7 @@ def check_rights_for_start(
     if not rows:
         return []
     catalog = Catalog(cursor)
-    remedy = Remedy(catalog)
+    remedy = SqlRemedy(catalog)
     _get_connection(catalog, remedy, _LoginLimits(*rows[0]))
     schema = catalog.find_schema(schema_name)
     role = None if read_login_settings(cursor, login) is None else catalog.find_acting_role(login)
@@ -65,7 +65,7 @@ def check_rights_for_start(
     return [Finding(WOULD_NOT_START, found, do)] if remedy.statements else []
 
 
-def _get_connection(catalog: Catalog, remedy: Remedy, login: _LoginLimits) -> None:
+def _get_connection(catalog: Catalog, remedy: SqlRemedy, login: _LoginLimits) -> None:
     database, owner = catalog.read_database()
     if not login.may_log_in:
         remedy.add(f"ALTER ROLE {login.quoted} LOGIN")
@@ -77,7 +77,9 @@ def _get_connection(catalog: Catalog, remedy: Remedy, login: _LoginLimits) -> No
         remedy.add(f"GRANT CONNECT ON DATABASE {database} TO {login.quoted}", owner)
 
 
-def _get_tables(catalog: Catalog, remedy: Remedy, schema: Schema, timestamp_table: str, role: Role) -> None:
+def _get_tables(
+    catalog: Catalog, remedy: SqlRemedy, schema: CatalogSchema, timestamp_table: str, role: CatalogRole
+) -> None:
     remedy.grant(catalog.list_lacking([role], schema, "CREATE"), schema, role)
     # With a table prefix, _metadata may be another service's.
     for table in catalog.list_tables(schema, "_metadata") if timestamp_table == "_timestamp" else []:
@@ -93,14 +95,16 @@ def _get_tables(catalog: Catalog, remedy: Remedy, schema: Schema, timestamp_tabl
             remedy.grant(catalog.list_lacking_on_all_columns(role, table, *privileges), table, role)
 
 
-def _join_successor(catalog: Catalog, schema: Schema, table: str, fenced: Role, present: str) -> Remedy | None:
+def _join_successor(
+    catalog: Catalog, schema: CatalogSchema, table: str, fenced: CatalogRole, present: str
+) -> SqlRemedy | None:
     """Return the remedy for a ``fenced`` login whose tables were given to its successor, unless that has more power."""
     successor = catalog.find_role(present)
     if successor is None or successor.is_administrator or catalog.has_rights_of(fenced, successor):
         return None
     if successor.oid not in [found.owner for found in catalog.list_tables(schema, table)]:
         return None
-    remedy = Remedy(catalog)
+    remedy = SqlRemedy(catalog)
     if catalog.is_member(successor, fenced):
         remedy.add(f"REVOKE {fenced.quoted} FROM {successor.quoted}")
     remedy.join(fenced, successor)
