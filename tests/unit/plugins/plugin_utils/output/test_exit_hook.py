@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess
 import sys
@@ -15,7 +16,9 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import exit_hook
 
 RUN = """
-import multiprocessing, runpy, signal, sys, time
+import importlib, multiprocessing, signal, sys, time
+
+exit_hook = importlib.import_module(sys.argv[1])
 
 def as_ansible_does(number, frame):
     signal.signal(number, signal.SIG_DFL)
@@ -31,7 +34,7 @@ worker.start()
 signal.signal(signal.SIGINT, as_ansible_does)
 signal.signal(signal.SIGTERM, as_ansible_does)
 signal.signal(signal.SIGHUP, getattr(signal, sys.argv[4]))
-runpy.run_path(sys.argv[1])["register_exit_callback"](last_word)
+exit_hook.register_exit_callback(last_word)
 try:
     signal.raise_signal(int(sys.argv[2]))
 except KeyboardInterrupt:
@@ -41,8 +44,10 @@ NO_SIGNAL = signal.SIGWINCH
 
 
 def ended(first, during_the_last_word=NO_SIGNAL, on_hangup="SIG_DFL", worker_on_sigterm="SIG_DFL"):
-    arguments = [exit_hook.__file__, str(first.value), str(during_the_last_word.value), on_hangup, worker_on_sigterm]
-    run = subprocess.run([sys.executable, "-c", RUN, *arguments], capture_output=True, text=True, check=False)
+    arguments = [exit_hook.__name__, str(first.value), str(during_the_last_word.value), on_hangup, worker_on_sigterm]
+    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+    command = [sys.executable, "-c", RUN, *arguments]
+    run = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     return run.stdout, run.stderr, run.returncode
 
 
