@@ -16,7 +16,6 @@ from operator import itemgetter
 from typing import List
 
 from ..bound import BUFFER
-from ..node.serving import WAITING
 from .checks.closed_store import was_timelock_blocked_since_rollback
 from .facts import ServiceFacts
 from .nodes import Node
@@ -36,11 +35,13 @@ _LAG_MS = 90_000
 
 def list_waiting_nodes(service: ServiceFacts) -> list[Node]:
     """Return the nodes whose process has started for TimeLock, and does not serve. Its file may be another by now."""
-    return [
-        node
-        for node in service.readable_nodes
-        if (node.timelock_use.is_proved and not node.serving.is_up) or node.probe.get("obstacle") == WAITING
-    ]
+    return [node for node in service.readable_nodes if _waits(node)]
+
+
+def _waits(node: Node) -> bool:
+    if node.timelock_use.is_proved:
+        return not node.serving.is_up
+    return bool(node.process.older_than_file and node.probe.get("obstacle"))
 
 
 def find_punches_of_waiting_nodes(service: ServiceFacts, history: PunchHistory, punches: Punches) -> Punches:

@@ -97,7 +97,10 @@ def test_a_node_that_waits_beside_serving_ones_raises_no_alarm_after_a_restart_o
         node = services.nodes[-1]
         assert services.play("rehearse.yml", "-e", "timelock_rehearse_closes_store=true").ok
         store = by_hand.store(own, node.service.name)
-        store.punch(store.bound() - 1000, seconds_ago=1800)
+        # Half an hour ago, the embedded nodes were at the beginning of their present block.
+        with by_hand.tables(own, node.service.name) as session:
+            session.execute("DELETE FROM _punch")
+        store.punch(store.bound() - 1_000_000, seconds_ago=1800)
         by_hand.fresh_timestamp(own, node.service.name)
         own.timelock.stop()
         own.timelock.start()
