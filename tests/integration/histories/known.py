@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from .backups import CLOSING, Backup, Restore
 from .history import Command, Event, History
-from .restores import STORE, TABLE, TABLES
+from .restores import DUMP, STORE, TABLE, TABLES
 from .world import BLIND, CASSANDRA, FENCE, OWN_MIGRATION, POOLED
 
 
@@ -324,6 +324,11 @@ CASES = {
     "a repair that is refused is not followed by a start below its number": _case(
         [Backup("early", is_busy=True), Restore(((STORE, "early"),), has_read_runbook=True)],
         Edit("planning/next_command.py", "repetition := _advise_repair_asked_for(service, findings)"),
+    ),
+    "a raise that has died goes on although the restore has undone a rename": _case(
+        [MIGRATE, Backup("early"), Command(RENAME), Command("reverse.yml"),
+         Restore(((DUMP, "early"),), events=(Event("kill", None, "raise_bound", 1),))],
+        Edit("planning/procedures/repair.py", "action == RAISE and service.record.has_unfinished_run"),
     ),
     "the held file of a repair offers no release": _case(
         [Backup("early", is_busy=True),

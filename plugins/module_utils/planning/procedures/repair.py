@@ -201,7 +201,9 @@ def check_repair(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     findings = _check_namespace_is_own(service)
     if action != FAST_FORWARD:
         findings += _check_nodes_on_record(service, action_plan)
-    if not backup.count_lost_runs(service):
+    # A lost run may have been a rename. The lock of a raise that has died hides that, but its number allows for it.
+    continues_raise = action == RAISE and service.record.has_unfinished_run and backup.has_number_of_repair(service)
+    if not (backup.count_lost_runs(service) or continues_raise):
         findings += configuration_checks.check_namespace_matches_record(service, action_plan)
     if action != OPEN:
         findings += _check_raise(service, action_plan) if action == RAISE else _check_running_nodes(service)
