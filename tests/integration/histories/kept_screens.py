@@ -32,7 +32,7 @@ from .simulation import Simulation
 from .world import SERVICE
 
 FOLDER = Path(__file__).with_name("screens")
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 EXAMPLE = re.compile(r"(<!-- screen ([\w-]+), lines (\d+) to (\d+) -->\n\n)(?:    .*\n)+")
 _STATUS = Command("status.yml")
 _REPORTS = "timelock-reports"
