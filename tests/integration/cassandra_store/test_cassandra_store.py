@@ -529,9 +529,11 @@ def test_what_was_written_down_last_bears_witness_from_any_page_and_no_wrong_clo
     assert store.corroboration() == [] and store.punches([PUNCHED_SINCE]) == [None]
     for minute in range(40):
         punch(minute, 1_000 * (minute + 1))
+    store.forget_punch_scan()
     assert store.corroboration() == paged.corroboration() == [{"source": "punch table", "number": 40_000}]
     for minute in (10**6, 10**6 + 1, 10**6 + 2):
         punch(minute, 5)
+    store.forget_punch_scan()
     times = [PUNCHED_SINCE + 60_000 * minute + 1 for minute in (39, 20, -1)]
     assert store.punches(times) == [
         PunchTimeAndTimestamp(times[0] - 1, 40_000),
