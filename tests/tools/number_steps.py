@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Numbers the titles of the steps in the role's task files, and where the README quotes one of a migration.
+"""Numbers the titles of the steps in the role's task files, and where the manual quotes those of a migration.
 
 usage: python tests/tools/number_steps.py
 
@@ -16,7 +16,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 TASKS = ROOT / "roles/timelock/tasks"
-README = ROOT / "README.md"
+PAGE = ROOT / "docs/first-migration.md"
 TITLE = re.compile(r"^- name: \(([\d/?]+)\) (.*)", re.MULTILINE)
 
 
@@ -36,7 +36,7 @@ def number_quotes(page: str, tasks: str) -> str:
 def find_outdated() -> dict[Path, str]:
     """Return the right text of each file that has a wrong number."""
     texts = {path: number_titles(path.read_text(encoding="utf-8")) for path in TASKS.rglob("*.yml")}
-    texts[README] = number_quotes(README.read_text(encoding="utf-8"), texts[TASKS / "migrate.yml"])
+    texts[PAGE] = number_quotes(PAGE.read_text(encoding="utf-8"), texts[TASKS / "migrate.yml"])
     return {path: text for path, text in texts.items() if text != path.read_text(encoding="utf-8")}
 
 
