@@ -32,13 +32,15 @@ _SECRET_KEY_WORDS = frozenset((
 ))  # fmt: skip
 """The last words of keys whose values may grant access."""
 _PLAIN_KEY_WORDS = frozenset((
-    "address", "algorithm", "appender", "bucket", "bytes", "capacity", "charset", "class", "cluster", "count", "cron",
-    "currency", "days", "delay", "description", "dir", "directory", "domain", "driver", "duration", "encoding",
-    "endpoint", "env", "environment", "file", "filename", "format", "frequency", "host", "hostname", "hosts", "hours",
-    "interval", "language", "level", "limit", "locale", "millis", "minutes", "mode", "ms", "name", "namespace", "nanos",
-    "path", "pattern", "period", "policy", "port", "prefix", "protocol", "protocols", "queue", "region", "schedule",
-    "schema", "seconds", "server", "servers", "size", "strategy", "suites", "threshold", "timeout", "timezone", "title",
-    "topic", "ttl", "type", "uri", "uris", "url", "urls", "version", "zone",
+    "address", "algorithm", "app", "appender", "application", "bucket", "bytes", "capacity", "charset", "class",
+    "cluster", "count", "cron", "currency", "datacenter", "days", "delay", "description", "dir", "directory", "domain",
+    "driver", "duration", "encoding", "endpoint", "engine", "env", "environment", "file", "filename", "format",
+    "frequency", "group", "host", "hostname", "hosts", "hours", "instance", "interval", "language", "level", "limit",
+    "locale", "millis", "minutes", "mode", "ms", "name", "namespace", "nanos", "node", "nodes", "owner", "path",
+    "pattern", "period", "policy", "port", "prefix", "profile", "protocol", "protocols", "queue", "rack", "region",
+    "schedule", "schema", "seconds", "server", "servers", "service", "site", "size", "stage", "strategy", "suites",
+    "team", "threshold", "timeout", "timezone", "title", "topic", "ttl", "type", "uri", "uris", "url", "urls", "vendor",
+    "version", "zone",
 ))  # fmt: skip
 """The last words of keys whose values describe or locate something."""
 _IDENTIFIER_KEY_WORDS = frozenset((
@@ -54,6 +56,12 @@ _WITHOUT_CONTENT = re.compile(
     r"[\W_]*|[|>][-+\d]{1,2}|(?i:true|false|yes|no|on|off|null|none)|\$\{\w+\}"
     r"|--[a-z][a-z-]*|-[a-z]+"  # The name of an option tells masking.py whether the next word is a secret.
 )
+_WELL_KNOWN_SETTING = re.compile(
+    r"(?i:enabled|disabled|required|optional|default|anonymous|stateless|kerberos|oauth2?|openid|jsessionid"
+    r"|bcrypt|scrypt|argon2|(?:hmac)?sha-?\d{1,3}(?:with(?:rsa|ecdsa))?)"
+    r"|(?:Apache|A?L?GPL)-\d\.\d|-X(?:ms|mx|ss)\d{1,6}[kmgKMG]"
+)
+"""Values that choose a method or a size. They stand under the same keys as secrets do, such as auth and hash."""
 _QUANTITY = re.compile(
     r"-?(?:\d{1,5}(?:\.\d+)?|\d{1,12}000)"
     r"|\d{1,12} ?(?:[nmu]?s|[mhd]|[KMGTkmg]i?[Bb]?|(?:milli)?seconds?|minutes?|hours?|days?)"
@@ -63,6 +71,7 @@ _URL_THAT_GRANTS_ACCESS = re.compile(r"://[^\s/]*@|://[^\s:]*hook")
 _URL_WITH_PATH = re.compile(r"://[^\s/?]*[/?]\S")
 _PASSPHRASE = re.compile(r"[a-z]{4,}(?:[- ][a-z]{4,}){3,}")
 _PASSWORD_WITH_SIGNS = re.compile(r"(?=.*[A-Za-z]{3})(?=.*[!#$%&?@^])[^\s/{\\(\[]{8,}")
+_HOST_NAME = re.compile(r"[a-z0-9.-]+(?::\d{1,5})?")
 _MAIL_ADDRESS = re.compile(r"[\w.+-]+@[\w-]+(?:\.[\w-]+)+")
 
 _MIN_PASSWORD_LENGTH = 6
@@ -77,7 +86,7 @@ _MIN_MEAN_WORD_LENGTH = 2.75
 
 def judge_value(key: str, value: str) -> Secrecy:
     """Return how likely it is that the ``value`` under ``key``, or one line of it, is a secret."""
-    if _WITHOUT_CONTENT.fullmatch(value):
+    if _WITHOUT_CONTENT.fullmatch(value) or _WELL_KNOWN_SETTING.fullmatch(value):
         return Secrecy.NONE
 
     last_word, names_hook = _read_key(key)
@@ -89,7 +98,8 @@ def judge_value(key: str, value: str) -> Secrecy:
     if _QUANTITY.fullmatch(value):
         return Secrecy.NONE
     if has_token(value):
-        return Secrecy.POSSIBLE if last_word in _IDENTIFIER_KEY_WORDS else Secrecy.LIKELY
+        is_public = last_word in _IDENTIFIER_KEY_WORDS or (last_word in _PLAIN_KEY_WORDS and _is_short_name(value))
+        return Secrecy.POSSIBLE if is_public else Secrecy.LIKELY
     if _URL_WITH_PATH.search(value):
         return Secrecy.POSSIBLE
     if last_word in _PLAIN_KEY_WORDS or _CONSTANT_OR_PATH.fullmatch(value):
@@ -128,6 +138,12 @@ def _is_random(run: str) -> bool:
         return False
     is_camel_case = not (run.islower() or run.isupper())
     return not is_camel_case or sum(map(str.isdigit, run)) > _MAX_DIGITS_IN_NAME
+
+
+def _is_short_name(value: str) -> bool:
+    """Return whether ``value`` may name a machine or the like, as lon1app02 does, although it looks random."""
+    has_long_run = any(len(run) >= _MIN_TOKEN_LENGTH for run in _RUN_OF_LETTERS_AND_DIGITS.findall(value))
+    return bool(_HOST_NAME.fullmatch(value)) and not has_long_run
 
 
 def _looks_like_password(value: str) -> bool:

@@ -119,6 +119,8 @@ NEIGHBOURS = (
     "smtpAuth: correct-hunter-battery-staple\n",
     "smtp: correct hunter battery staple\n",
     "stripe: sk_live_ZgmFhunterkczvEDqAqOEjHsbx\n",
+    "host: hunter7d6c5b4a3928.tunnel.test\n",
+    "service: hunterX9f2Qz\n",
     "feed: https://feeds.test/v1?sig=hunter9f8e7d6c\n",
 )
 
@@ -151,6 +153,13 @@ ORDINARY_NEIGHBOURS = (
     "instanceId: 3f2b8c1e-9d4a-4c6b-8e2f-7a1d5c9b3e60\n",
     "stage: ${STAGE:-production}\n",
     "notes: |\n  Some prose.\n",
+    "auth: oauth2\n",
+    "session: stateless\n",
+    "signature: SHA256withRSA\n",
+    "heap: -Xmx2048m\n",
+    "backupHost: lon1app02.example.test:8443\n",
+    "service: order-history-export-worker\n",
+    "engine: postgres12\n",
 )
 
 
