@@ -78,7 +78,9 @@ def migrated(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResult:
     context, first = inputs.context, restart_first(caller, inputs)
     if first.next:
         return first
-    first.store = poll_store_until(caller, context, lambda store: store["state"] != ACTIVE)
+    first.store = poll_store_until(
+        caller, context, lambda store: store["state"] != ACTIVE, "the node to invalidate the bound"
+    )
     timestamp_info(caller, kvs=context.kvs, await_standbys=True)
     first.fresh_timestamp = query_timelock(caller, context)["fresh_timestamp"]
     return first

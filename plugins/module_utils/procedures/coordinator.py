@@ -24,6 +24,7 @@ from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
 from ..stores.punch import PunchScan
 from ..stores.record import RecordedRunState
+from .call_waits import describe_wait_of_call
 from .node_progress import prove_nodes_stopped
 from .results import LockReleaseResult, SomeResult, StepResult
 from .step_input import ServiceContext, StepInput
@@ -106,9 +107,20 @@ class StepModuleCaller(Caller):
         That result has no code, so its outcome counts as unknown.
         """
         try:
-            return self._task.perform(call)
+            return self._perform_announced(call)
         except Exception as error:
             return {"failed": True, "msg": f"{call.module}: {error}", "exception": traceback.format_exc()}
+
+    def _perform_announced(self, call: Call) -> Result:
+        """Perform the ``call``, and let the screen say what it waits for meanwhile."""
+        wait = describe_wait_of_call(call)
+        if wait is None:
+            return self._task.perform(call)
+        announce_wait(wait.subject, wait.seconds)
+        try:
+            return self._task.perform(call)
+        finally:
+            announce_end_of_wait()
 
     def track_result(self, result: SomeResult) -> SomeResult:
         """Remember and return the ``result`` that the step fills in, so that it is reported even after a failure.
@@ -183,11 +195,18 @@ def query_timelock(caller: Caller, context: ServiceContext, namespace: str | Non
     return timelock_info(caller, namespace=namespace, fresh_timestamp=True, **options, **context.timelock)
 
 
-def poll_store_until(caller: Caller, context: ServiceContext, condition: Callable[[Result], bool]) -> Result:
-    """Poll the store until ``condition`` holds, for as long as a start may take, and return its last state."""
+def poll_store_until(
+    caller: Caller, context: ServiceContext, condition: Callable[[Result], bool], subject: str
+) -> Result:
+    """Poll the store until ``condition`` holds, for as long as a start may take, and return its last state.
+
+    The screen says that the run waits for ``subject``.
+    """
     deadline = time.monotonic() + context.start_timeout
     while not condition(store := timestamp_info(caller, kvs=context.kvs)) and time.monotonic() < deadline:
+        announce_wait(subject, deadline - time.monotonic())
         time.sleep(1)
+    announce_end_of_wait()
     return store
 
 

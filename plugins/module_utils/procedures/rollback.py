@@ -135,9 +135,10 @@ def reverse_start_first(caller: StepModuleCaller, inputs: StepInput) -> NodeStat
     if not inputs.plan.live:
         # A watchdog may have started them before the bound was read back.
         set_to = int(inputs.raised.set_to)
-        checks.require_use(
-            context.nodes[0], poll_store_until(caller, context, lambda store: store["bound"] != set_to), set_to
+        last_read = poll_store_until(
+            caller, context, lambda store: store["bound"] != set_to, "a node to take embedded timestamps"
         )
+        checks.require_use(context.nodes[0], last_read, set_to)
     return serving
 
 

@@ -59,7 +59,9 @@ class StepTask(NamedTuple):
     effect: str | None = None
     """The only module through which the task may change anything, besides the record."""
     waits_for: str | ProgressWaitDescription | None = None
-    """The task's longest wait, or the module in which that wait occurs. By default this is its ``effect``."""
+    """What the task waits for while none of its operations says otherwise (call_waits.py), or the module whose
+    description fits. By default this is its ``effect``.
+    """
 
 
 class StepSpec(NamedTuple):
@@ -71,14 +73,8 @@ class StepSpec(NamedTuple):
 
 _RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_login"
 _INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "timestamp_open"
-_SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_info"
+_STORE = "timestamp_info"
 
-_IDLE_WAIT = ProgressWaitDescription("the namespace to be idle", ("timelock_context.quiet_wait", "timelock_timeout"))
-_START_TIMEOUT = "timelock_context.start_timeout"
-_TIMELOCK_USE_WAIT = ProgressWaitDescription(
-    "a node to take timestamps from TimeLock", (_START_TIMEOUT, "timelock_timeout")
-)
-_BOUND_USE_WAIT = ProgressWaitDescription("a node to take embedded timestamps", (_START_TIMEOUT,))
 _OLD_LOGIN_WAIT = ProgressWaitDescription("the store to enable the old login")
 STEADY_WAIT = ProgressWaitDescription("the nodes to stay up for timelock_steady_seconds", ("timelock_steady_seconds",))
 
@@ -90,35 +86,35 @@ A rollback has steps of its own.
 
 STEPS = {
     "prepare": StepSpec("Prepare", (
-        StepTask(prepare.lock, _RECORD), StepTask(prepare.prepare, _RECORD, _TIMELOCK), StepTask(prepare.staged),
+        StepTask(prepare.lock, _RECORD), StepTask(prepare.prepare, _RECORD, _STORE), StepTask(prepare.staged),
     )),
     "stop": StepSpec("Hold and stop", (StepTask(fence.gone), StepTask(fence.shut_out, _LOGIN))),
-    "read": StepSpec("Read the bound", (StepTask(migrate.read, _RECORD, _SESSIONS),)),
-    "fast_forward": StepSpec("Fast-forward", (StepTask(migrate.fast_forward, _FORWARD),)),
+    "read": StepSpec("Read the bound", (StepTask(migrate.read, _RECORD, _STORE),)),
+    "fast_forward": StepSpec("Fast-forward", (StepTask(migrate.fast_forward, _FORWARD, _STORE),)),
     "invalidate": StepSpec("Invalidate", (StepTask(migrate.invalidate, _INVALIDATE),)),
-    "read_back": StepSpec("Verify", (StepTask(migrate.read_back, _RECORD, _SESSIONS),)),
-    "restart_first": StepSpec("Start one", (StepTask(migrate.restart_first, _RECORD, _TIMELOCK_USE_WAIT),)),
+    "read_back": StepSpec("Verify", (StepTask(migrate.read_back, _RECORD, _STORE),)),
+    "restart_first": StepSpec("Start one", (StepTask(migrate.restart_first, _RECORD, _STORE),)),
     "own_migration": StepSpec("Own migration", (
-        StepTask(automated.let_migrate, _RECORD, _SESSIONS), StepTask(automated.open_for_client, _OPEN),
-        StepTask(automated.migrated, _RECORD, _TIMELOCK_USE_WAIT),
+        StepTask(automated.let_migrate, _RECORD, _STORE), StepTask(automated.open_for_client, _OPEN, _STORE),
+        StepTask(automated.migrated, _RECORD, _STORE),
     )),
     "restart_others": StepSpec("Start others"),
     "report": StepSpec("Report", (StepTask(migrate.report, _RECORD),)),
 
-    "quiet_stop": StepSpec("Hold and stop", (StepTask(leave_namespace.quiet_stop, _RECORD, _IDLE_WAIT),)),
+    "quiet_stop": StepSpec("Hold and stop", (StepTask(leave_namespace.quiet_stop, _RECORD, _STORE),)),
     "reverse_configure": StepSpec("Configure"),
     "reverse_restore": StepSpec("Reactivate", (
         StepTask(rollback.reverse_restore, _RESTORE), StepTask(rollback.reverse_raise, _RESTORE),
         StepTask(fence.let_in, _LOGIN, _OLD_LOGIN_WAIT),
     )),
-    "reverse_start_first": StepSpec("Start", (StepTask(rollback.reverse_start_first, waits_for=_BOUND_USE_WAIT),)),
+    "reverse_start_first": StepSpec("Start", (StepTask(rollback.reverse_start_first, waits_for=_STORE),)),
     "reverse_start_others": StepSpec("Check nodes", (StepTask(rollback.reverse_start_others),)),
     "reverse_report": StepSpec(
-        "Report", (StepTask(rollback.reverse_open, _RESTORE, _OPEN), StepTask(rollback.reverse_report, _RECORD))
+        "Report", (StepTask(rollback.reverse_open, _RESTORE, _STORE), StepTask(rollback.reverse_report, _RECORD))
     ),
 
-    "rename_read": StepSpec("Last timestamp", (StepTask(rename.rename_read, _RECORD, _TIMELOCK),)),
-    "rename_read_back": StepSpec("Verify", (StepTask(rename.rename_read_back, _RECORD, _SESSIONS),)),
+    "rename_read": StepSpec("Last timestamp", (StepTask(rename.rename_read, _RECORD, _STORE),)),
+    "rename_read_back": StepSpec("Verify", (StepTask(rename.rename_read_back, _RECORD, _STORE),)),
     "rename_report": StepSpec("Report"),
 
     "node_by_node": StepSpec("Node by node", (
@@ -133,8 +129,8 @@ STEPS = {
 
     "raise_bound": StepSpec("Raise the bound", (StepTask(repair.repair_raise, _RESTORE),)),
     "repair": StepSpec("Repair", (
-        StepTask(repair.repair_forward, _FORWARD), StepTask(repair.repair_invalidate, _INVALIDATE),
-        StepTask(repair.repair_open, _RESTORE, _OPEN),
+        StepTask(repair.repair_forward, _FORWARD, _STORE), StepTask(repair.repair_invalidate, _INVALIDATE),
+        StepTask(repair.repair_open, _RESTORE, _STORE),
     )),
     "repair_report": StepSpec("Report", (StepTask(repair.repair_report, _RECORD),)),
 

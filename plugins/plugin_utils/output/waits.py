@@ -61,6 +61,9 @@ retries.
 
 _FOR_NO_MODULE = ProgressWaitDescription("a check of the nodes' results")
 
+_TEST_OF_HOLD = ProgressWaitDescription("the test start of {nodes} to fail", ("atlasdb_start_timeout",))
+_SWITCH_WITHOUT_START = ProgressWaitDescription("{nodes} to switch the configuration")
+
 _OWN_LIMIT = "timelock_server_wait_limit"
 """The variable in which a task of the role timelock_server gives its limit, since its module does not tell."""
 
@@ -97,6 +100,10 @@ class Task:
             task = find_step_task(self.arguments["step"])
             wait = task.waits_for or task.effect or _FOR_NO_MODULE
             return WAITS[wait] if isinstance(wait, str) else wait
+        if self.module == "node_offline" and self.arguments.get("state") == "tried":
+            return _TEST_OF_HOLD
+        if self.module == "node_online" and self.arguments.get("start") is False:
+            return _SWITCH_WITHOUT_START
         words, limits = WAITS.get(self.module, (None, ()))
         if self.has_own_limit:
             return words, (_OWN_LIMIT,)

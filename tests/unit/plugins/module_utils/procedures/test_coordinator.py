@@ -11,10 +11,15 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import announced_waits
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_sessions_info import kvs_sessions_info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_fast_forward import (
+    timelock_fast_forward,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import timelock_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import timestamp_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
     timestamp_invalidate,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_restore import timestamp_restore
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator, rolling
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepModuleCaller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Failed, attempt
@@ -95,6 +100,40 @@ def test_a_step_says_that_it_waits_for_the_store_and_then_for_its_clients_and_fo
     assert announced == [(away, 50), (away, 39.5), ("the store's clients to connect again", 15), None]
 
 
+@pytest.mark.parametrize(
+    ("function", "arguments", "words", "seconds"),
+    [
+        (kvs_sessions_info, {"wait": 15}, "the other sessions", 15),
+        (kvs_sessions_info, {"wait": 15, "in_the_way": {"locks": []}}, "locks to end, before any node stops", 15),
+        (timelock_info, {"timeout": 20}, "TimeLock to answer", 20),
+        (timelock_info, {"moved_since": None, "moved_seconds": 300}, "TimeLock to answer", 30),
+        (timelock_info, {"moved_since": {"leader": "a"}, "moved_seconds": 70}, "a node to take timestamps", 100),
+        (timelock_info, {"quiet_since": {"leader": "a"}, "quiet_seconds": 70}, "to stay unused", 100),
+        (timelock_info, {"quiet_since": {"leader": "a"}, "quiet_seconds": 0}, "TimeLock to answer", 30),
+        (timelock_fast_forward, {"timeout": 20}, "TimeLock to pass", 20),
+        (timestamp_restore, {"idle_seconds": 70}, "no client waits to migrate", 140),
+    ],
+)
+def test_a_step_says_what_its_present_operation_waits_for_and_for_how_long(
+    monkeypatch, function, arguments, words, seconds
+):
+    announced, meanwhile = [], []
+    monkeypatch.setattr(announced_waits, "_LISTENERS", [announced.append])
+    task = Answering(lambda *_call: meanwhile.extend(announced) or {})
+    function(StepModuleCaller(task, function.__name__), **arguments)
+    (wait,) = meanwhile
+    assert words in wait.subject and wait.seconds == seconds
+    assert announced == [wait, None]
+
+
+def test_a_step_that_polls_the_store_says_for_whom_and_for_how_much_longer(clock, monkeypatch):
+    announced = []
+    monkeypatch.setattr(announced_waits, "_LISTENERS", [announced.append])
+    context = SimpleNamespace(kvs={}, start_timeout=300)
+    coordinator.poll_store_until(Answering(lambda *_call: {}), context, lambda _store: clock.now >= 2, "a node")
+    assert announced == [("a node", 300), ("a node", 299), None]
+
+
 @pytest.mark.parametrize("how", ["failed", "unreachable"])
 def test_a_call_that_went_wrong_is_no_change_of_the_step(how):
     came = {how: True, "changed": True, "diff": {"before": "active", "after": "invalidated"}}
@@ -108,7 +147,7 @@ def test_a_call_that_went_wrong_is_no_change_of_the_step(how):
 def test_the_first_timestamp_is_awaited_for_as_long_as_a_start_may_take(clock, start_timeout, bound, waited):
     caller = Answering(lambda *_call: {"bound": 1 + (clock.now >= 30)})
     context = SimpleNamespace(kvs={}, start_timeout=start_timeout)
-    store = coordinator.poll_store_until(caller, context, lambda store: store["bound"] != 1)
+    store = coordinator.poll_store_until(caller, context, lambda store: store["bound"] != 1, "a node")
     assert (store["bound"], clock.now) == (bound, waited)
 
 

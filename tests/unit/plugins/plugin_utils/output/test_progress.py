@@ -91,8 +91,8 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
 @pytest.mark.parametrize(
     ("module", "limit", "task", "at_most"),
     [
-        ("handover_step", 30.0, {"arguments": {"step": "quiet_stop"}}, ["60"]),
-        ("handover_step", 30.0, {"arguments": {"step": "restart_first"}}, ["60"]),
+        ("handover_step", 30.0, {"arguments": {"step": "watch"}}, ["30"]),
+        ("handover_step", 30.0, {"arguments": {"step": "invalidate"}}, []),
         ("timelock_info", 30.0, {}, ["30"]),
         ("timelock_info", None, {}, []),
         ("timelock_info", 30.0, {"repeated": True}, []),
@@ -127,6 +127,6 @@ def test_the_limits_are_variables_of_the_roles():
     given = "".join(file.read_text() for file in files)
     all_waits = (*waits.WAITS.values(), *map(waits_of, TASKS))
     variables = {limit.split(".")[0] for _words, limits in all_waits for limit in limits if isinstance(limit, str)}
-    assert "timelock_context" in variables
+    assert "timelock_steady_seconds" in variables
     for variable in variables:
         assert f"\n{variable}: " in defaults + given or f"\n    {variable}: " in given

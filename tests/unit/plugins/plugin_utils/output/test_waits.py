@@ -11,6 +11,7 @@ import time
 from functools import partial
 
 import pytest
+import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils import announced_waits
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.waits import (
     Task,
@@ -18,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.waits impo
     is_line_due,
     save_announced_wait,
 )
+from ansible_collections.atlasdb.timelock.tests.unit.sources import ROOT
 
 
 @pytest.fixture
@@ -65,3 +67,25 @@ def test_an_announced_wait_holds_for_no_other_node_and_no_later_task(announcing)
 def test_a_task_of_timelocks_servers_gives_its_own_limit(module, repeated):
     task = Task(module, repeated=repeated, has_own_limit=True)
     assert task.read_limit({"timelock_server_wait_limit": "90"}.get) == 90
+
+
+@pytest.mark.parametrize(
+    ("tasks_file", "said"),
+    [
+        ("stop.yml", "waits 10 s, at most 110 s more, for orders-1 to stop"),
+        ("try_hold.yml", "waits 10 s, at most 290 s more, for the test start of orders-1 to fail"),
+        ("start.yml", "waits 10 s, at most 290 s more, for orders-1 to serve"),
+        ("configure.yml", "waits 10 s for orders-1 to switch the configuration"),
+    ],
+)
+def test_a_task_on_a_node_says_what_this_very_task_waits_for_with_its_own_limit(tasks_file, said):
+    role = ROOT / "roles/atlasdb"
+    defaults = yaml.safe_load((role / "defaults/main.yml").read_text())
+    tasks = [
+        Task(key.removeprefix("atlasdb.timelock."), arguments=arguments)
+        for task in yaml.safe_load((role / "tasks" / tasks_file).read_text())
+        for key, arguments in task.items()
+        if key.startswith("atlasdb.timelock.")
+    ]
+    waits = [Wait(task, 0.0, task.read_limit(defaults.get), {"orders-1": 0.0}) for task in tasks]
+    assert {wait.describe(10.0) for wait in waits} == {said}
