@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from typing import Any
 
 from ansible import context
@@ -52,13 +53,23 @@ class ActionModule(ActionBase):  # type: ignore[misc]
 def _show(lines: list[str], verdict: list[str], is_good_verdict: bool) -> None:
     """Save the verdict for the end of the run, and print the ``lines`` unless that would show them twice."""
     save_summary_for_exit(verdict)
-    unsaved = [] if lines == verdict else lines
-    if is_good_verdict:
-        unsaved = save_success_summary_for_exit(lines)
+    unsaved = save_success_summary_for_exit(lines) if is_good_verdict else _omit_verdict(lines, verdict)
     # The lines cannot wait for the end if a later play may ask whether to go on, or replace the verdict.
     may_wait = find_invoked_playbook() and len(context.CLIARGS["args"]) == 1
-    if shown := unsaved if may_wait else lines:
+    shown = unsaved if may_wait else lines
+    if shown:
         Display().display("\n".join(shown))
+
+
+def _omit_verdict(lines: list[str], verdict: list[str]) -> list[str]:
+    """Return what the ``lines`` have besides those of the ``verdict``, such as the diff of a plan."""
+    awaited, others = deque(verdict), []
+    for line in lines:
+        if awaited and line == awaited[0]:
+            awaited.popleft()
+        else:
+            others.append(line)
+    return others
 
 
 def _format(lines: list[str]) -> list[str]:

@@ -36,6 +36,7 @@ from ansible.plugins.callback import CallbackBase
 from ..module_utils.printable import printable
 from ..module_utils.procedures.table import RECOVERY_STEP, SHORT_TITLES
 from ..plugin_utils.output.failed_tasks import list_failure_lines
+from ..plugin_utils.output.manual_paths import add_manual_paths
 from ..plugin_utils.output.progress import Progress
 from ..plugin_utils.output.waits import Task, build_variable_reader, is_line_due
 
@@ -86,7 +87,7 @@ class CallbackModule(CallbackBase):
     def _say(self, text: str, color: str | None = None) -> None:
         with self._writing:
             self._draw("")
-            self._display.display(self._stamped(text), color=color)
+            self._display.display(self._stamped(add_manual_paths(text)), color=color)
 
     def _say_of(self, result, what: str, color: str) -> None:
         # A run_once task applies to all hosts, so the host that Ansible names is irrelevant.

@@ -50,12 +50,12 @@ def _describe_estimate_from_rehearsal(before: ServicePlan, now: ServicePlan | No
     if now is None or not now.rehearsed or now.rehearsed == before.rehearsed:
         return ""
     outage = now.rehearsed["outage_seconds"]
-    return "" if outage is None else f" ({describe_rehearsed_outage(outage)})"
+    return "" if outage is None else f" ({describe_rehearsed_outage(outage)}, which a migration omits)"
 
 
 def describe_rehearsed_outage(seconds: float) -> str:
     """Return the outage that a rehearsal has recorded, with the reason why it is not the rehearsal's own."""
-    return f"expect an outage of {seconds} s in a migration, which does not test the hold"
+    return f"{seconds} s without the test of the hold"
 
 
 def _describe_ongoing_outage(stops: Mapping[str, str], now: ServicePlan | None) -> str:

@@ -13,7 +13,7 @@ from ...findings import UNCHECKED, WHOLE_FLEET
 from ...printable import printable
 from ...stores.record import RehearsalTimings
 from ..action_plan import MIGRATE, NEW_SERVER_LIST, REFUSED, RESTORE_NODES, ROLL_BACK, RUN_ACTIONS
-from ..grouping import group_by_key
+from ..grouping import abbreviate_names, group_by_key
 from ..service_plan import ServicePlan
 from .downtime import describe_rehearsed_outage
 
@@ -127,9 +127,11 @@ def format_rehearsal_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
         if rehearsal
     ]
     never = [name for name, rehearsal in last.items() if not rehearsal]
-    return lines + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml measures the outage."] if never else [])
+    if never:
+        lines.append(f"Not rehearsed: {abbreviate_names(never)}. A rehearsal measures the outage.")
+    return lines
 
 
 def _describe_rehearsal_outage(rehearsed: RehearsalTimings) -> str:
     outage = rehearsed["outage_seconds"]
-    return "one node at a time" if outage is None else f"so {describe_rehearsed_outage(outage)}"
+    return "one node at a time" if outage is None else f"with an outage of {describe_rehearsed_outage(outage)}"

@@ -175,7 +175,7 @@ def _describe_assumptions(name: str, pods: PodTiming, knows_start: bool) -> str:
     sentences = [f"Its pods may take {format_duration(pods.stop_seconds)} to stop, which the estimate includes."]
     sentences = sentences if pods.stop_seconds else []
     if not knows_start:
-        sentences.append("The estimate lacks the time that a pod needs to start: rehearse.yml measures it.")
+        sentences.append("The estimate lacks the time that a pod needs to start: a rehearsal measures it.")
     return " ".join([f"No earlier run has timed {name}.", *sentences])
 
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
@@ -182,3 +183,11 @@ def test_no_name_and_no_message_reaches_the_terminal_as_more_than_text(name, wor
     callback.v2_playbook_on_task_start(_task("debug"), False)
     assert len(lines) > 8
     assert all(line.removeprefix("\r\x1b[K").isprintable() for line in lines), lines
+
+
+def test_a_pointer_to_the_manual_has_the_path_of_its_page(printed):
+    told = {"msg": "See 'Nodes stay held' in the manual."}
+    (failure,) = _said(printed, "v2_runner_on_failed", _result(told))
+    (verdict,) = _said(printed, "v2_runner_on_ok", _result(told, "atlasdb.timelock.say"))
+    for line in (failure, verdict):
+        assert Path(line.partition("'Nodes stay held' in ")[2].rstrip(".")).is_file()

@@ -40,7 +40,7 @@ NO_ADVICE = (
     "status.yml says how to continue", "Check them with status.yml", "Only status.yml can", "not even repair.yml",
     "run server_list.yml when this run has ended", "repair.yml moves it", "repair.yml finishes the migration",
     "resume.yml finishes the migration",
-    "rehearse.yml measures it", "rehearse.yml measures the", "skipped: another run is unfinished",
+    "skipped: another run is unfinished",
     "server_list.yml gives all the", "For TimeLock, run migrate.yml afterwards", "reverse.yml rolls it back",
 )  # fmt: skip
 """The sentences that name a playbook, and belong to no refusal: notes, results, and the text of a hold."""
