@@ -62,13 +62,15 @@ class Kvs(TypedDict, total=False):
     validate_certs: bool
 
 
+DEFAULT_TIMELOCK_TIMEOUT = 30.0
+
 TIMELOCK = {
     "servers": {"type": "list", "elements": "str", "required": True},
     "ca_path": {"type": "path"},
     "client_cert": {"type": "path"},
     "client_key": {"type": "path", "no_log": False},
     "validate_certs": {"type": "bool", "default": True},
-    "timeout": {"type": "float", "default": 30.0},
+    "timeout": {"type": "float", "default": DEFAULT_TIMELOCK_TIMEOUT},
 }
 
 PROOFS = {

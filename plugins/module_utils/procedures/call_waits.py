@@ -9,10 +9,8 @@ One task of a step may wait for sessions, for TimeLock and for the store in turn
 
 from __future__ import annotations
 
-from typing import cast
-
 from ..announced_waits import AnnouncedWait
-from ..arguments import TIMELOCK
+from ..arguments import DEFAULT_TIMELOCK_TIMEOUT
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timelock_info import timelock_info
@@ -55,5 +53,4 @@ def _describe_timelock_wait(arguments: Result) -> AnnouncedWait:
 
 
 def _get_timelock_timeout(arguments: Result) -> float:
-    default = cast(Result, TIMELOCK["timeout"])["default"]
-    return float(arguments.get("timeout", default))
+    return float(arguments.get("timeout", DEFAULT_TIMELOCK_TIMEOUT))
