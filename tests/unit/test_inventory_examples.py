@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The inventories of the README and of the page of examples are ones that the roles take."""
+"""The inventories of the README and of the pages of the set-ups are ones that the roles take."""
 
 from __future__ import annotations
 
@@ -18,13 +18,33 @@ from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs/inventory.md").read_text(encoding="utf-8")
-EXAMPLES = dict(re.findall(r"^## ([^\n]+)\n(?:(?!^## ).)*?^```yaml\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
-(OF_README,) = re.findall(
-    r"^```yaml\n(.*?)^```", (ROOT / "README.md").read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
-)
+DOCS = ROOT / "docs"
+SETUPS = sorted(str(path.relative_to(DOCS)) for path in DOCS.glob("setups/*.md"))
+KUBERNETES = ["kubernetes.md", "kubernetes-run.md"]
+PAGES = [*SETUPS, *KUBERNETES, "execution-environment.md", "replication.md", "timelock-servers.md"]
+KEYS_OF_OTHER_FILES = {"atlasdb", "configMapGenerator", "additional_build_files"}
+"""Each marks a listing as something other than an inventory."""
+
+
+def read_listings(page):
+    return re.findall(r"^```yaml\n(.*?)^```", (DOCS / page).read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL)
+
+
+def is_inventory(listing):
+    content = yaml_load(listing)
+    return isinstance(content, dict) and not KEYS_OF_OTHER_FILES & content.keys()
+
+
+EXAMPLES = {
+    (page, number): listing
+    for page in ["inventory.md", *PAGES]
+    for number, listing in enumerate(filter(is_inventory, read_listings(page)))
+}
+(OF_README,) = read_listings("../README.md")
 ALLOWED_GROUPS = {"all", "ungrouped", "atlasdb_services", "cassandra_nodes", "postgres_poolers", "timelock_servers"}
-SECRETS = {f"vault_{name}_password": "secret" for name in ("orders", "orders_2", "dba", "key_store", "monitor")}
+SECRETS = {
+    f"vault_{name}_password": "secret" for name in ("orders", "orders_2", "dba", "key_store", "timelock_keystore")
+}
 
 
 def options(role):
@@ -39,15 +59,22 @@ def options(role):
 
 NODE = options("atlasdb")
 RUN = options("timelock")
+SERVER = options("timelock_server")
 
 
-@pytest.fixture(params=["README", *sorted(EXAMPLES)])
+def list_sources(example):
+    """An example adds to the inventory of the README, or on Kubernetes to the first one of that page."""
+    if example == "README":
+        return [OF_README]
+    page, _number = example
+    return [EXAMPLES["kubernetes.md", 0] if page in KUBERNETES else OF_README, EXAMPLES[example]]
+
+
+@pytest.fixture(params=["README", *EXAMPLES], ids=str)
 def inventory(request, tmp_path):
-    """Each listing adds to that of the README."""
-    texts = [OF_README, EXAMPLES[request.param]] if request.param in EXAMPLES else [OF_README]
     loader = DataLoader()
     made = InventoryManager(loader=loader, parse=False)
-    for number, text in enumerate(texts):
+    for number, text in enumerate(list_sources(request.param)):
         path = tmp_path / f"{number}.yml"
         path.write_text(text, encoding="utf-8")
         assert made.parse_source(str(path))
@@ -67,7 +94,7 @@ def test_every_example_gives_each_node_its_service_timelock_and_only_variables_t
     services = {group.name for group in made.groups["atlasdb_services"].child_groups}
     assert set(made.groups) <= ALLOWED_GROUPS | services, "only groups that mean something hold hosts"
     nodes = {host: variables(inventory, host) for host in made.get_hosts("atlasdb_services")}
-    assert nodes and len(EXAMPLES) > 10
+    assert nodes and len(EXAMPLES) > 25
     for name in services:
         assert {nodes[host]["atlasdb_service_name"] for host in made.get_hosts(name)} == {name}
     for given in nodes.values():
@@ -75,6 +102,21 @@ def test_every_example_gives_each_node_its_service_timelock_and_only_variables_t
         assert made.groups.get("timelock_servers") or given.get("timelock_server_urls")
         assert given["timelock_client_ssl"]["trustStorePath"]
         assert given.get("atlasdb_stop_timeout", 120) >= 120, "the last node of an election needs that time to stop"
+
+
+@pytest.mark.parametrize("inventory", [("timelock-servers.md", 0)], indirect=True)
+def test_the_example_of_timelocks_servers_gives_them_only_variables_that_the_roles_take(inventory):
+    servers = inventory[0].get_hosts("timelock_servers")
+    assert servers
+    for host in servers:
+        assert ArgumentSpecValidator({**RUN, **SERVER}).validate(variables(inventory, host)).error_messages == []
+
+
+def test_the_playbook_of_your_own_imports_a_playbook_that_exists_with_variables_that_it_takes():
+    (listing,) = read_listings("setups/own-playbook.md")
+    ours = yaml_load(listing)[-1]
+    assert (ROOT / f"playbooks/{ours['import_playbook'].removeprefix('atlasdb.timelock.')}.yml").is_file()
+    assert ArgumentSpecValidator(RUN).validate(ours["vars"]).error_messages == []
 
 
 @pytest.mark.parametrize("inventory", ["README"], indirect=True)
@@ -86,20 +128,33 @@ def test_the_first_example_says_who_becomes_root_on_the_nodes_and_on_no_other_ho
         assert ("ansible_user" in found, found.get("ansible_become", False)) == (host in nodes, host in nodes)
 
 
-def first_column(heading):
+def read_table(page, heading):
+    """The rows of the first table under a heading."""
+    text = (DOCS / page).read_text(encoding="utf-8")
+    return re.search(rf"^## {heading}\n.*?^\|-[^\n]*\n(.*?)\n\n", text, re.MULTILINE | re.DOTALL)[1]
+
+
+def first_column(page, heading):
     """The names in the first column of the first table under a heading."""
-    rows = re.search(rf"^## {heading}\n.*?^\|-[^\n]*\n(.*?)\n\n", PAGE, re.MULTILINE | re.DOTALL)[1]
-    return [name for row in rows.splitlines() for name in re.findall(r"`(\w+)`", row.split("|")[1])]
+    rows = read_table(page, heading).splitlines()
+    return [name for row in rows for name in re.findall(r"`(\w+)`", row.split("|")[1])]
 
 
-def test_the_first_table_has_every_required_variable_and_none_that_the_roles_lack():
-    named = {name for name in first_column("Basic variables") if not name.startswith("ansible_")}
+def test_the_table_of_set_ups_leads_to_the_page_of_each():
+    assert set(PAGES) <= set(re.findall(r"\]\((.*?)\)", read_table("inventory.md", "Which pages you need")))
+
+
+def test_the_basic_table_has_every_required_variable_and_none_that_the_roles_lack():
+    named = {name for name in first_column("inventory.md", "Basic variables") if not name.startswith("ansible_")}
     known = {**NODE, **RUN}
     assert {name for name, spec in known.items() if spec.get("required")} <= named <= known.keys()
     assert "timelock_server_urls" in named
 
 
 def test_each_manager_is_explained_and_the_example_has_all_that_commands_need():
-    assert sorted(first_column("Service managers")) == sorted(NODE["atlasdb_service_manager"]["choices"])
-    example = yaml_load(EXAMPLES["Service managers"])["orders"]["vars"]
+    page = "setups/service-managers.md"
+    explained = first_column(page, "What to add to the inventory")
+    assert sorted(explained) == sorted(NODE["atlasdb_service_manager"]["choices"])
+    examples = [yaml_load(listing)["orders"]["vars"] for listing in read_listings(page)]
+    (example,) = [each for each in examples if each.get("atlasdb_service_manager") == "command"]
     assert {"atlasdb_start_command", "atlasdb_stop_command", "atlasdb_pid_file"} <= example.keys()

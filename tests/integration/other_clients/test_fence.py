@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The fence on a real PostgreSQL: the old login is shut out, with the rights that docs/privileges.md lists."""
+"""The fence on a real PostgreSQL: the old login is shut out, with the rights that docs/setups/fence.md lists."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/privileges.md").read_text(encoding="utf-8")
-STATEMENTS = re.search(r"### The fence\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
+PAGE = (Path(__file__).resolve().parents[3] / "docs/setups/fence.md").read_text(encoding="utf-8")
+STATEMENTS = re.search(r"## The logins on PostgreSQL\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
 HOLDER = {"user": "alice", "host": "controller", "pid": 1, "since": "now", "run_id": "one"}
 NEW = {"username": "orders_2", "password": "new"}
 RUN = {"run_id": "one", "epoch": 1}

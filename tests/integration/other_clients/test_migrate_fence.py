@@ -26,7 +26,7 @@ SHUT_OUT = "Disable the old login, and end its sessions"
 
 
 class Logins:
-    """The service's old and new login, and the collection's own, with the rights that docs/privileges.md lists."""
+    """The service's old and new login, and the collection's own, with the rights in docs/setups/fence.md."""
 
     def __init__(self, services):
         self._fleet = services

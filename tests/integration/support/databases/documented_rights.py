@@ -11,7 +11,7 @@ from pathlib import Path
 PAGE = (Path(__file__).resolve().parents[4] / "docs/privileges.md").read_text(encoding="utf-8")
 STATEMENTS = re.search(r"## PostgreSQL\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
 CASSANDRA = re.search(r"## Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
-SINCE_4_0 = re.search(r"since Cassandra 4\.0 `(.*?)`", PAGE).group(1)
+SINCE_4_0 = re.search(r"On Cassandra 4\.0 or later,[^`]*`(.*?)`", PAGE).group(1)
 MAKE_SCHEMAS = re.search(r"GRANT CREATE ON DATABASE .*;", PAGE).group()
 
 

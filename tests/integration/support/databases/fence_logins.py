@@ -15,7 +15,7 @@ NEW_PASSWORD, OWN_PASSWORD = "canary-new", "canary-dba"
 def for_a_fence(lab: Lab, service: Service) -> dict[str, dict[str, str]]:
     """Make the service's new login and the collection's own; the variables that put up the fence.
 
-    On PostgreSQL they have the rights that docs/privileges.md lists. On Cassandra the collection's is a superuser.
+    On PostgreSQL they have the rights that docs/setups/fence.md lists. On Cassandra the collection's is a superuser.
     """
     old, new, own = (f"{service.name}{end}" for end in ("", "_2", "_dba"))
     on_postgres = (

@@ -90,7 +90,7 @@ def test_a_template_that_changes_the_service_s_login_is_refused_whoever_the_coll
         templated(read_config(OLD, **about), OLD, changed, None, timelock=TIMELOCK, **about)
 
 
-PAGE = (Path(__file__).parents[5] / "docs/inventory.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[5] / "docs/setups/templates.md").read_text(encoding="utf-8")
 (PLAIN,) = re.findall(r"^```jinja\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
 WITH_RUNTIME = PLAIN.replace("  timelock:\n", "  timelock: {}\natlasdb-runtime:\n  timelockRuntime:\n")
 RUNTIME = "atlasdb-runtime:\n  timestampClient: {enableTimestampBatching: true}\n"
