@@ -110,8 +110,8 @@ def test_the_verdict_is_below_the_recap(story):
 
 
 def test_the_manuals_playbook_removes_the_kept_files_unless_a_node_is_held_and_the_status_still_works(story, tmp_path):
-    page = (Path(__file__).parents[3] / "docs/quick-start.md").read_text()
-    playbook = re.search(r"(?s)## When nobody will roll back.*?```yaml\n(.*?)```", page)[1]
+    page = (Path(__file__).parents[3] / "docs/afterwards.md").read_text()
+    playbook = re.search(r"(?s)## Cleaning up.*?```yaml\n(.*?)```", page)[1]
     site = tmp_path / "site.yml"
     site.write_text(playbook.replace("orders", "atlasdb_services") + "- import_playbook: atlasdb.timelock.status\n")
     folders = [node.config_path.parent for node in story.fleet.nodes]

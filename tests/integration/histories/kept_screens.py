@@ -42,6 +42,9 @@ SCREENS = {
     "refusal": [Event("die", THREE), MIGRATE],
     "migration": [MIGRATE],
     "failed-start": [Event("break_start", THREE), MIGRATE],
+    "no-node-starts": [Command("migrate.yml", (Event("break_new_file", None, "stop"),))],
+    "other-client": [Event("start_stray"), MIGRATE],
+    "failover": [killed("migrate.yml", "read_back"), Event("fail_over"), RESUME],
     "interrupt": [killed("migrate.yml", "read_back")],
     "take-over": [killed("migrate.yml", "read_back"), Event("change_operator"), RESUME],
     "rollback": [MIGRATE, Command("reverse.yml")],
@@ -50,6 +53,7 @@ SCREENS = {
     "status-unfinished": [killed("migrate.yml", "read"), _STATUS],
     "status-migrated": [MIGRATE, _STATUS],
     "status-node-down": [MIGRATE, Event("break_start", THREE), Event("reboot", THREE), _STATUS],
+    "status-timelock-down": [MIGRATE, Event("destroy_timelock"), _STATUS],
     "status-wrong": [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), _STATUS],
 }
 """The history at whose end each screen stands."""

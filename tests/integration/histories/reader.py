@@ -37,12 +37,20 @@ def understands(*patterns):
     return register
 
 
+def read_section(heading):
+    """Return the text under ``heading``, up to the next heading, from the one page of the manual that has it."""
+    pages = (page.read_text(encoding="utf-8") for page in (ROOT / "docs").rglob("*.md"))
+    [section] = [text for page in pages for text in re.findall(rf"(?ms)^#+ {heading}\n(.*?)(?=^#|\Z)", page)]
+    return section
+
+
 def list_runbook_steps(heading):
-    """Return the numbered steps under a ``heading`` of the runbook. A link is given as its text in brackets."""
-    page = (ROOT / "docs/runbook.md").read_text(encoding="utf-8")
-    section = re.search(rf"(?ms)^#+ {heading}\n(.*?)^#", page)[1]
-    steps = re.findall(r"(?m)^\d+\. (.*(?:\n   .*)*)", section)
-    return [re.sub(r"\(#[\w-]+\)|`", "", " ".join(step.split())) for step in steps]
+    """Return the numbered steps under a ``heading`` of the manual, each with its commands, as one line.
+
+    A link is given as its text in brackets.
+    """
+    steps = re.findall(r"(?m)^\d+\. (.*(?:\n+   .*)*)", read_section(heading))
+    return [re.sub(r"(?<=\])\([^)]+\)|`|\*\*", "", " ".join(step.split())) for step in steps]
 
 
 def _has_embedded_file(host):
@@ -50,7 +58,7 @@ def _has_embedded_file(host):
     return bool(configuration) and not configuration.namespace
 
 
-class _DoesNotApply(Exception):
+class DoesNotApply(Exception):
     """The condition is false on which the rest of the advice depends."""
 
 
@@ -159,16 +167,17 @@ class Reader:
 
     def _carry_out(self, advice):
         self.followed.append(advice)
+        phrases = [(pattern, method) for pattern, method in _PHRASES if hasattr(self, method.__name__)]
         rest = advice
         while rest:
-            matches = [(match, method) for pattern, method in _PHRASES if (match := pattern.match(rest))]
+            matches = [(match, method) for pattern, method in phrases if (match := pattern.match(rest))]
             if not matches:
                 raise Violation("the reader cannot carry out the advice", rest)
             match, method = max(matches, key=lambda pair: pair[0].end())
             self._simulation.note_manual_step(match[0])
             try:
                 method(self, *match.groups())
-            except _DoesNotApply:
+            except DoesNotApply:
                 return
             self._world.work()
             self._check_one_election()
@@ -240,23 +249,23 @@ class Reader:
         [host] = self._find_hosts(name)
         if url_of(host.number) not in addresses.split(" or "):
             self._carry_out(if_not)
-            raise _DoesNotApply
+            raise DoesNotApply
 
     @understands("If the service is embedded")
     def _require_embedded(self):
         if parse(self._find_model().content).namespace:
-            raise _DoesNotApply
+            raise DoesNotApply
 
     @understands("If (no|a) run is unfinished")
     def _require_unfinished_run(self, how_many):
         is_unfinished = " in between " in self._type(STATUS)
         if is_unfinished != (how_many == "a"):
-            raise _DoesNotApply
+            raise DoesNotApply
 
     @understands("If it is broken for good")
     def _require_broken(self):
         if not any(host.defect for host in self._subjects):
-            raise _DoesNotApply
+            raise DoesNotApply
 
     @understands("Repair the other nodes, so that they can start")
     def _give_up_on_dead_nodes(self):
@@ -358,7 +367,7 @@ class Reader:
     def _reconnect_unless_dead(self):
         if running := [host for host in self._subjects if host.is_on]:
             self._simulation.replay([Event("come_back", host.name) for host in running])
-            raise _DoesNotApply
+            raise DoesNotApply
 
     @understands("If that node's host is dead, check the status again with its name in timelock_confirmed_down")
     def _confirm_dead_hosts(self):
@@ -368,7 +377,7 @@ class Reader:
     def _list_again_unless_gone(self):
         if any(host.is_on for host in self._subjects):
             self._add_to_group()
-            raise _DoesNotApply
+            raise DoesNotApply
 
     @understands(
         r"Put every node of the service into its group, even a node whose host is dead\. Name a dead node in"
@@ -383,9 +392,9 @@ class Reader:
     def _vouch(self):
         self._has_vouched = True
 
-    @understands("Run (status|reverse.yml), and do what it says")
+    @understands("Run (status|reverse), and do what it says")
     def _run(self, playbook):
-        self.follow(f"{playbook.removesuffix('.yml')}.yml")
+        self.follow(f"{playbook}.yml")
         self._has_typed = True
 
     @understands("Run the playbook (migrate), which [^.]*", "(Abort) the unfinished run first: [^.]*")
@@ -408,7 +417,7 @@ class Reader:
     @understands(rf"wait until ({_NODE}) serves, and give ({_NODE}) its configuration files")
     def _copy_files_once_serving(self, model, name):
         if not self._world.serves(self._world.host(model)):
-            raise _DoesNotApply
+            raise DoesNotApply
         self._copy_files(name, model)
 
     @understands("Give the (new )?node the configuration files (?:of another node|that the others have)")
