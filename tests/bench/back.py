@@ -27,17 +27,22 @@ SHORT = """
 SECTION = """\
 ## A rollback
 
-`make benchback` measures `migrate.yml` and then `reverse.yml` of the same service, with the observer of [one
-service](#one-service). Each round takes a new service of three nodes. The lab's nodes start at once. Here they also
-wait before they start, as long as the first column says, as a JVM does. Medians, in seconds:
+`make benchback` migrates a service of three nodes, and then rolls it back with `reverse.yml`. Each round uses a new
+service. To imitate a JVM, the nodes wait before they start, for as long as the first column says.
+
+The table shows medians, in seconds. The *outage* lasts until the first node serves again, and the *window* until all
+nodes do.
 {short}
-| a node takes to start | rounds | migration: outage | window | rollback: outage | window |
+| a node takes to start | rounds | migration: outage | migration: window | rollback: outage | rollback: window |
 |---|---|---|---|---|---|
 {rows}
 
-A rollback includes a wait of 15 s, or 70 s if the store may hide a client. TimeLock does not say who uses a
-namespace, so `reverse.yml` [watches it](procedures.md#the-rollback) after the last node has stopped. Meanwhile
-it proves that all sessions are gone, and writes the nodes' configuration. The bound and the starts come after it.
+A rollback has the longer outage because it must prove that nobody uses TimeLock any more, and TimeLock does not say who
+its clients are. So after the last node has stopped, the run [watches the namespace](procedures.md#the-rollback) for
+15 s, or for 70 s if the store may not show every client.
+
+During that wait, the run checks the store's sessions and writes the nodes' configuration. It sets the new bound and
+starts the nodes only afterwards.
 
 - Machine: {machine}.
 - Load of the machine: {load}.

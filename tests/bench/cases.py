@@ -102,53 +102,76 @@ PLAYED = {
     "ping": "ping",
     "bare": "bare playbook",
     "release": RELEASE_VERSION,
-    "checkout": "this version",
-    "quarter": "a quarter of the nodes",
+    "checkout": "collection",
+    "quarter": "collection, a quarter of the nodes",
 }
+ON_THE_PAGE = {name: label for name, label in PLAYED.items() if name != "release"}
+VERSIONS = {"release": RELEASE_VERSION, "checkout": "this version"}
+
+TABLE_HEAD = """\
+| case | rounds | run | outage | looks | window | overhead | whole run | processor | memory, MiB | the lab's share, % |
+|---|---|---|---|---|---|---|---|---|---|---|"""
 
 SECTION = f"""\
 ## One service
 
-`make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. Release {RELEASE_VERSION}
-(commit {RELEASE}) does the same in that run, and the two versions go first in turn. It takes up to an hour.
+`make bench` measures how much a migration adds to a plain restart of a service, and how long the plan of a large fleet
+takes. It runs for up to an hour, and has these cases:
 
 | case | nodes |
 |---|---|
-| `quick` | three, which stop and start at once |
+| `quick` | three, which stop and start without delay |
 | `slow` | three, which take {JVM_SECONDS} s to stop and {JVM_SECONDS} s to start, as a JVM does |
-| `wide` | twelve such nodes |
-| `forty` | forty such nodes |
-| `plan` | 200 that run, in services of {NODES_OF_A_PLANNED_SERVICE}, with one session each |
-| `cassandra` | as `quick`, on three replicas of Cassandra that are in `cassandra_nodes`. The others are on PostgreSQL |
+| `wide` | twelve, as slow as in `slow` |
+| `forty` | forty, as slow as in `slow` |
+| `plan` | 200, in services of {NODES_OF_A_PLANNED_SERVICE}, with one session each; they are only planned |
+| `cassandra` | as in `quick`, but the store is three replicas of Cassandra, listed in `cassandra_nodes` |
 
-The nodes are the lab's, the stores are real, and the three TimeLock servers are simulated. All of them run on one
-machine, which is the controller too. Each migration takes a new service. The *bare* playbook (`tests/bench/bare.yml`)
-stops all nodes, starts one, and then the others. Both are watched from outside by the same rules:
+The nodes are those of [the lab](maintainers/lab.md), and the three TimeLock servers are simulated. The stores are real,
+and all cases but the last use PostgreSQL. Everything runs on one machine, which is also the controller. Each migration
+gets a new service.
 
-- *outage*: from the first node told to stop to the first node that serves again;
-- *looks*: the part of the outage in which a module lists the connections on a host of Cassandra;
-- *window*: from the first node told to stop to the last node that serves again;
-- *overhead*: the window without the slowest stop, the first start, and the slowest of the other starts.
+The table has two baselines to compare the collection with. The *bare playbook*, `tests/bench/bare.yml`, only restarts
+the service: it stops all nodes, starts one, and then starts the others. *Ping* is one run of `ansible -m ping` on the
+same hosts. The rows *collection* are `migrate.yml`, or `plan.yml` in the case `plan`.
 {{remarks}}
-Times are in seconds. A row is a single measurement, or the median if it has several rounds:
+Times are in seconds. If a row has several rounds, it shows their median.
 
-| case | rounds | | outage | looks | window | overhead | whole run | processor | memory, MiB | the lab's share, % |
-|---|---|---|---|---|---|---|---|---|---|---|
 {{seconds}}
 
-- *Ping* is one run of `ansible -m ping` on the same hosts.
-- *Processor* is that of Ansible, its workers, and the modules that they wait for on a local connection.
-- *Memory* is the peak of Ansible with its workers (proportional set size, read once a second).
-- *The lab's share* is about what an outage has besides one stop and one start: the time until the last node is told to
-  stop, and from the end of the last stop to the first start. It is the part of the machine's processor time there that
-  goes to the nodes, their modules, the servers and the observer. In a real fleet that work is done on other machines.
+### What the columns mean
+
+An observer outside the run notes when each node is told to stop. Once a node has been started, the observer asks it
+every 20 ms whether it serves. It measures the collection and the bare playbook in the same way.
+
+- *Outage* is the time from the first order to stop until the first node serves again.
+- *Looks* is the part of the outage that the run spends listing the connections on Cassandra's hosts.
+- *Window* is the time from the first order to stop until the last node serves again.
+- *Overhead* is the window minus the time that the nodes themselves need. That time is the slowest stop, the first
+  start, and the slowest of the other starts.
+- *Whole run* is the time from the start of the command to its end.
+- *Processor* is the processor time of Ansible and its workers. With a local connection, it includes the modules.
+- *Memory* is the peak proportional set size of Ansible and its workers. It is read once a second, so a very short run
+  can show 0.
+
+*The lab's share* shows how much of the delay comes from running everything on one machine. Besides one stop and one
+start, an outage has two periods: until the last node is told to stop, and from the end of the last stop to the first
+start. The column gives the percentage of processor time in those periods that went to the nodes, their modules, the
+servers and the observer. In a real fleet, other machines do that work.
+
+### The machine and its settings
+
 - Machine: {{machine}}.
 - Load of the machine: {{load}}.
-- Connection: {{connection}}, pipelining, {FORKS} forks. Ansible and the nodes' Python are as a user has them.
-- The observer asks a node that has been started every 20 ms whether it serves.
+- Connection: {{connection}}, pipelining, {FORKS} forks.
+- Ansible and the nodes' Python run as they do for a user, without the shortcuts of the tests.
 """
 
 COMPARISON = """\
+This version beside the last release. In each case, the two take turns to go first:
+
+{seconds}
+
 {missed}
 {remarks}
 | case | | {release} | this version | budget | |
@@ -187,9 +210,7 @@ def render(results: Mapping[str, Sequence[Round]], connection: str, load: float)
     is_short = any(len(rounds) < CASES[case].rounds for case, rounds in results.items())
     return SECTION.format(
         remarks=SHORT if is_short else "",
-        seconds="\n".join(
-            _seconds(case, name, rounds) for case, rounds in results.items() for name in PLAYED if name in rounds[0]
-        ),
+        seconds=_format_table(results, ON_THE_PAGE),
         load=f"{load:.1f} at the beginning and {os.getloadavg()[0]:.1f} at the end",
         connection=connection, machine=machine(),
     )  # fmt: skip
@@ -201,6 +222,7 @@ def compare_with_budgets(results: Mapping[str, Sequence[Round]]) -> str:
     missed = [is_missed for _row, is_missed in judged if is_missed is not None]
     return COMPARISON.format(
         release=RELEASE_VERSION,
+        seconds=_format_table(results, VERSIONS),
         missed=say_missed(missed),
         remarks="" if len(missed) == len(judged) else NO_RELEASE,
         budgets="\n".join(row for row, _is_missed in judged),
@@ -222,7 +244,18 @@ def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
     return f"| `{ratio.case}` | {ratio.what} | {' | '.join(cells)} | {said} |", is_missed
 
 
-def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
+def _format_table(results: Mapping[str, Sequence[Round]], labels: Mapping[str, str]) -> str:
+    """Return the table of seconds, with a row for each case and each of its runs that has one of the ``labels``."""
+    rows = [
+        _seconds(case, name, label, rounds)
+        for case, rounds in results.items()
+        for name, label in labels.items()
+        if name in rounds[0]
+    ]
+    return "\n".join([TABLE_HEAD, *rows])
+
+
+def _seconds(case: str, name: str, label: str, rounds: Sequence[Round]) -> str:
     runs = [one[name] for one in rounds if name in one]
     seen = [[getattr(run.seen, one) for run in runs if run.seen != UNWATCHED] for one in SEEN]
     looks = [run.host_looks for run in runs if run.host_looks]
@@ -230,4 +263,4 @@ def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
     cells = [f"{percentile(column, 0.5):.1f}" if column else "" for column in columns]
     shares = [100 * run.share_of_lab for run in runs if run.share_of_lab is not None]
     cells += [f"{percentile(one, 0.5):.0f}" if one else "" for one in ([run.usage.memory for run in runs], shares)]
-    return f"| `{case}` | {len(runs)} | {PLAYED[name]} | {' | '.join(cells)} |"
+    return f"| `{case}` | {len(runs)} | {label} | {' | '.join(cells)} |"

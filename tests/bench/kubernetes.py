@@ -40,17 +40,22 @@ SHAPES = {DEPLOYMENT: Shape(), STATEFUL_SET: Shape(STATEFUL_SET, pod_policy=PARA
 SECTION = """\
 ## On Kubernetes
 
-`make benchkubernetes` measures a workload of two pods in the lab's [cluster](development.md#kubernetes). Each round
-takes a new one. It is first scaled to 0 and back *by hand* (`kubectl scale`, `kubectl wait --for=delete`,
-`kubectl scale`), and then migrated. The *outage* is the longest time in which none of its pods got a timestamp. Each
-pod asks {rate} times a second. The StatefulSet is `Parallel`, so that its quorum comes back by hand too. In seconds:
+`make benchkubernetes` compares a migration with a restart by hand, for a workload of two pods in
+[the lab's cluster](maintainers/lab.md#kubernetes). Each round creates a new workload, restarts it by hand, and then
+migrates it.
+
+The restart by hand is `kubectl scale` to 0, `kubectl wait --for=delete`, and `kubectl scale` back. The StatefulSet has
+the pod management policy `Parallel`. Otherwise its first pod would wait for a quorum, and the second would never start.
+
+Each pod asks for a timestamp {rate} times a second. The table shows the outage in seconds, which is the longest time in
+which no pod got a timestamp.
 {short}
-| workload | rounds | by hand: p50 | largest | `migrate.yml`: p50 | largest |
+| workload | rounds | by hand: median | by hand: longest | migration: median | migration: longest |
 |---|---|---|---|---|---|
 {rows}
 
 - Machine: {machine}.
-- Kubernetes {version}, whose one node is that machine, and the controller too.
+- Kubernetes {version}. The same machine is the cluster's only node and the controller.
 - Load of the machine: {load}.
 """
 

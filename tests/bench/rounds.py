@@ -35,7 +35,8 @@ from lab.service import Node, Service
 BARE = Path(__file__).with_name("bare.yml")
 PLAN = "playbooks/plan.yml"
 PROGRAMS = Path(sys.executable).parent
-RELEASE, RELEASE_VERSION = "f806b3ad", "1.0.0"
+RELEASE, RELEASE_VERSION = "ee6b7d4e", "1.1.0"
+"""The last release. The bench prints a comparison with it, which is not part of the page."""
 FORKS = 5
 ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
 NODES_OF_A_PLANNED_SERVICE = 4

@@ -30,16 +30,19 @@ AT_ONCE = 4
 SLOW = """\
 ## Side by side
 
-`make benchside` migrates {count} services of two nodes, under load, one after the other. Then it migrates as
-many, {at_once} at a time. A node takes {seconds:g} s to stop and {seconds:g} s to start.
-The second run's plan estimates its outages from the first run's report.
+`make benchside` measures what `timelock_side_by_side` saves in total time, and what it adds to each service's outage.
+It first migrates {count} services one after the other, and then {count} more, {at_once} at a time. Each service has two
+nodes under load, which take {seconds:g} s to stop and {seconds:g} s to start.
 
-| `timelock_side_by_side` | whole run, s | outage, median, s | longest, s | expected, s |
+Times are in seconds. The last column is the outage that the second run's plan predicted from the first run's report.
+
+| `timelock_side_by_side` | whole run | median outage | longest outage | predicted outage |
 |---|---|---|---|---|
 | 1 | {alone.whole:.0f} | {alone.usual:.1f} | {alone.longest:.1f} | |
 | {at_once} | {among.whole:.0f} | {among.usual:.1f} | {among.longest:.1f} | {expected:.1f} |
 
-- Machine: {machine}. Local connections.
+- Machine: {machine}.
+- Connection: local.
 """
 
 

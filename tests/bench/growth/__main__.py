@@ -25,23 +25,28 @@ _LEAST_SECONDS = 0.2
 _INTRODUCTION = """\
 ## Large inputs
 
-`make benchgrowth` gives the product each input that users can have much of, at a usual size and at ten times that.
-`ONLY=sessions` measures one case. The figures are *processor time* of one process, in milliseconds. No node is called,
-and the stores and TimeLock are in memory, so no waiting is included. Each figure is the least of {count} measurements,
-and a short piece of work is repeated within each. A service has three nodes, unless the row counts them.
+`make benchgrowth` checks that the collection's own work grows in proportion to its input. It takes each input that can
+be large, such as the number of services, and measures a usual size and ten times that size. A ratio near 10 means
+proportional growth. To measure one case, add `ONLY=sessions`.
+
+The figures are the *processor time* of one process, in milliseconds. They include no waiting, because no node is called
+and the stores and TimeLock are in memory. Each figure is the lowest of {count} measurements, and short work is repeated
+within a measurement. A service has three nodes, unless the row is about the number of nodes.
 
 | case | input | size | at that size | at ten times that | ratio |
 |---|---|---|---|---|---|"""
 _LIMITS = """\
-These inputs cost more than in proportion:
+In four cases the work is known to grow faster than the input:
 
-- *Services that share one Cassandra or one pooler.* The plan of each lists the addresses of all the others.
-- *Services of which `--limit` leaves out many.* Before AtlasDB 0.903.0, a note in each plan names those.
-- *Nodes of one service that cannot be reached.* To ask for the fewest confirmations, the advice plans once for each.
-- *A long leader block.* Every node has the list of all nodes, so the input itself grows with their square.
+- *Many services share one Cassandra or one pooler.* The plan of each service lists the addresses of all the others.
+- *`--limit` leaves out many services.* With AtlasDB before 0.903.0, a note in each plan names all of those.
+- *Many nodes of one service are unreachable.* To find the fewest nodes that the operator must confirm as down, the run
+  repeats its plan once for each unreachable node.
+- *The leader block is long.* Every node's file lists all nodes, so the input itself grows with the square of their
+  number.
 
-The case `hosts` includes Ansible's merging of variables, which lists the play's hosts anew for each host. Ansible's
-work for each task is not measured here: see [one service](#one-service)."""
+The case `hosts` includes the time that Ansible takes to merge variables, for which it lists all hosts of the play again
+for each host. No case includes Ansible's work for each task, which [`make bench`](#one-service) measures."""
 
 
 def measure(case: Case, size: int, count: int) -> float:

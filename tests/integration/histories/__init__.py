@@ -1,4 +1,4 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A deterministic simulator of histories of several runs. docs/development.md says how to use it."""
+"""A deterministic simulator of histories of several runs. docs/maintainers/simulator.md says how to use it."""

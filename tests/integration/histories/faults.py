@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What can happen to the world between two runs, and inside one.
 
-Each fault says when it is possible. What is left out there is what only the operator can prevent, and stands in "What
-is not proved" in docs/how-it-stays-safe.md.
+Each fault says when it is possible. What is left out there is what only the operator can prevent, and stands in
+docs/limits.md.
 """
 
 from __future__ import annotations

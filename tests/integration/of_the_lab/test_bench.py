@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 
-from bench.cases import compare_with_budgets
+from bench.cases import compare_with_budgets, render
 from bench.observed import Figures, Timeline, beyond_one_restart, covered_seconds, figures
 from bench.rounds import Bench, Measured, Shape
 from support.fleets.fleet import new_lab
@@ -40,13 +40,23 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
 
     played = {"ping": Measured(1, 4), "bare": run(1, 1), "checkout": run(24, 3)}
     compared = compare_with_budgets({"quick": [{**played, "release": run(20, 2)}]})
-    assert "**Budgets missed: 1 of 1.**" in compared and "| 1.0.0 | this version | budget |" in compared
+    assert "**Budgets missed: 1 of 1.**" in compared and "| 1.1.0 | this version | budget |" in compared
     assert "processor of the whole run, s | 20.00 | 24.00 | 18.00 | **missed** |" in compared
     assert "the bare playbook's | 2.00 | 3.00 | 2.00 | **missed** |" in compared
     assert "Every budget is met." in compare_with_budgets({"quick": [{**played, "release": run(27, 2)}]})
     alone = compare_with_budgets({"quick": [played]})
-    assert "1.0.0 was not measured" in alone
+    assert "1.1.0 was not measured" in alone
     assert "processor of the whole run, s |  | 24.00 |  | not compared |" in alone
+
+
+def test_the_last_release_is_printed_beside_this_version_and_is_not_on_the_page():
+    seen = Figures(1, 2, 3, {})
+    runs = {"bare": Measured(4, 5, seen), "checkout": Measured(6, 7, seen), "release": Measured(88, 99, seen)}
+    page, printed = render({"quick": [runs]}, "local", 0), compare_with_budgets({"quick": [runs]})
+    assert "| `quick` | 1 | collection | 1.0 |  | 2.0 | 3.0 | 6.0 | 7.0 |" in page
+    assert "1.1.0" not in page and "| 88.0 |" not in page
+    assert "| `quick` | 1 | 1.1.0 | 1.0 |  | 2.0 | 3.0 | 88.0 | 99.0 |" in printed
+    assert "| `quick` | 1 | this version | 1.0 |  | 2.0 | 3.0 | 6.0 | 7.0 |" in printed
 
 
 def test_overhead_is_the_window_without_what_the_service_itself_takes():
