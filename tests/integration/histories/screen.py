@@ -34,7 +34,9 @@ class Offer(NamedTuple):
     @property
     def stops_no_node(self):
         """Whether it is an alternative that names no serving node to stop."""
-        return bool(re.search("(Or|Then), to (?!finish)", self.purpose)) and "this first stops" not in self.purpose
+        # An alternative's "Then" follows what the operator vouches for. A plan's follows the rehearsal.
+        is_alternative = re.search(r"(Or|\. Then), to (?!finish)", self.purpose)
+        return bool(is_alternative) and "this first stops" not in self.purpose
 
     @property
     def needs_a_fix(self):
