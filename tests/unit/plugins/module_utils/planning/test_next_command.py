@@ -135,6 +135,10 @@ def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is
         status_for(plan(states, lambda record: fleets.store(code="bound-out-of-range", reason="Huge.")))["start"] == {}
     )
     assert status_for(plan(states, fleets.invalidated, ENDED))["start"] == {}
+    # The gate sees nothing wrong here: it trusts the plan that every file names the store that was read.
+    with_other_store = fleets.nodes(*states)
+    with_other_store[1]["look"]["config"]["shared"]["kvs"] = {"hosts": ["another"]}
+    assert status_for(fleets.orders(with_other_store, fleets.store(), fleets.TIMELOCK))["start"] == {}
 
 
 def test_if_one_stopped_node_needs_a_start_by_hand_all_get_one():
