@@ -15,6 +15,15 @@ bugfixes:
   - >-
     status - a migrated store without a record, beside files for TimeLock, passed as sound although the nodes had seen
     a later rollback. The status now asks for the repair ``invalidate``.
+  - >-
+    status, resume, reverse, server_list - if a migrated service's store was restored from before its last run, and
+    TimeLock with it, ``resume`` started the nodes, and the status offered a rollback. Both repeated timestamps. While
+    no node serves on TimeLock, such a store now gets ``bound-below-record`` until the repair ``invalidate`` has run, or
+    ``timelock_accept_identity`` gives a reason. If you ran another playbook in place of that repair after a restore of
+    both, follow 'Timestamps went back' in the manual.
+  - >-
+    resume, server_list - these no longer start nodes on a TimeLock that is below the bound which a rollback has set,
+    after the service's tables and files were restored from before that rollback (``timelock-behind-backup``).
 minor_changes:
   - >-
     status, plan - a database that was restored or moved since the last run counts against the start of an embedded

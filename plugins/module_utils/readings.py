@@ -102,6 +102,12 @@ class BoundReading(NamedTuple):
     taken: Stamp
 
 
+def _get_recorded_bound(record: Mapping[str, Any]) -> int:
+    """Return the highest bound that a run has read and recorded. Release 1.1.0 kept only that of its last write."""
+    entry = record.get("sides") or {}
+    return max(int(record.get("seen_bound", 0)), int(entry.get("own_bound", 0)))
+
+
 class StoreReading(NamedTuple):
     """What was read of the store. ``number`` is its bound, or its backup once it is invalidated."""
 
@@ -182,8 +188,7 @@ class StoreReading(NamedTuple):
 
     @property
     def recorded_bound(self) -> int:
-        """The highest live bound that a run has read and recorded. Release 1.1.0 kept only that of its last write."""
-        return max(int(self.record.get("seen_bound", 0)), int(self.entry.get("own_bound", 0)))
+        return _get_recorded_bound(self.record)
 
     @property
     def highest_of_bound_and_record(self) -> int:
@@ -227,13 +232,16 @@ class KnownNumbers(NamedTuple):
     """The other timestamps in the store."""
     recorded: Mapping[str, int]
     """The numbers that runs have recorded, by name: see HighestSeenTimestamps in stores/record.py."""
+    recorded_bound: int = 0
+    """The highest bound that a run has read, such as the one that a rollback has set."""
 
     @classmethod
     def from_result(cls, store: Mapping[str, Any], record: Mapping[str, Any] | None) -> KnownNumbers:
         """Take the numbers from a result of timestamp_info, and from a ``record``."""
         recorded = {name: int(number) for name, number in ((record or {}).get("numbers") or {}).items()}
         witnesses = read_witnesses(store["corroboration"])
-        return cls(store["state"], store.get("bound"), store.get("backup"), witnesses, recorded)
+        recorded_bound = _get_recorded_bound(record or {})
+        return cls(store["state"], store.get("bound"), store.get("backup"), witnesses, recorded, recorded_bound)
 
     @property
     def issued(self) -> list[Witness]:

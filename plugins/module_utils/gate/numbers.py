@@ -163,6 +163,11 @@ def check_timelock_is_highest(known: KnownNumbers, fresh: int, is_repair: bool =
             if not is_above(reached, witness.number):
                 return _refuse_timelock(f"{_describe(witness)}, but TimeLock's fresh timestamp is only {fresh}.")
 
+        # Tables from before a rollback have lost the bound from which embedded nodes have issued timestamps since.
+        if not is_above(reached, known.recorded_bound):
+            found = f"TimeLock's fresh timestamp is {fresh}, but an earlier run has left the bound at"
+            return _refuse_timelock(f"{found} {known.recorded_bound}.")
+
     # The record counts even if the store has no bound at all, as when its service began on TimeLock.
     earlier = known.recorded.get("fresh", 0)
     if not is_above(reached, earlier):

@@ -41,6 +41,7 @@ def list_waiting_nodes(service: ServiceFacts) -> list[Node]:
 def _waits(node: Node) -> bool:
     if node.timelock_use.is_proved:
         return not node.serving.is_up
+    # Nothing tells which file an older process has read: it may have got its embedded one back while it waited.
     return bool(node.process.older_than_file and node.probe.get("obstacle"))
 
 

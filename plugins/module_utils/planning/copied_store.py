@@ -115,7 +115,8 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
     """Return the ``plan`` with what is known of a copied store, and without the advice that a foreign record gave."""
     is_amiss = any(finding["code"] in _CODES_OF_A_COPY for finding in plan.refusals_and_drift_findings)
     if not has_foreign_record(service):
-        notes = _note_signs_of_copy(service, is_amiss)
+        asks_for_action = bool(plan.refusals_and_drift_findings or plan.next.refusals or plan.next.repair)
+        notes = _note_signs_of_copy(service, is_amiss, asks_for_action)
         # Only timestamps in _punch show that no client has used TimeLock, which a repair relies on.
         if notes and service.required_repair_kind == REPAIR_HANDOVER and not service.store["corroboration"]:
             advice = plan.next._replace(refusals=_warn_of_copy(plan.next.refusals))
@@ -181,7 +182,7 @@ def _advise(service: ServiceFacts) -> str:
     )
 
 
-def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
+def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool, asks_for_action: bool) -> list[Finding]:
     """Return a note on what points to a copy, where the store has no record, or one that may be the service's own."""
     document, is_closed = service.record.document, service.store.get("guarded")
     if _has_recorded_run(service):
@@ -195,6 +196,6 @@ def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
         found = f"the store is {'closed' if is_closed else 'invalidated'}, but has no record of a run that did that"
     else:
         return []
-    otherwise = "follow the other messages" if is_amiss else "no action is needed"
+    otherwise = "follow the other messages" if asks_for_action else "no action is needed"
     do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}. If not, {otherwise}"
     return [build_note(f"{found}. The database may be a copy from another installation, such as production. {do}")]

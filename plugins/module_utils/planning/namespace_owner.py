@@ -39,10 +39,12 @@ def has_left_namespace_before(service: ServiceFacts) -> bool:
 def is_on_own_namespace(service: ServiceFacts) -> bool:
     """Return whether nodes with files for TimeLock are known to have their own namespace there, or are said to."""
     nodes = service.readable_nodes
-    if service.request.adopt_namespace or any(node.probe.get("as_switched") for node in nodes):
+    if service.request.adopt_namespace:
         return True
+    if any(node.probe.get("as_switched") for node in nodes):
+        return True  # A run has given that node the very file that it has now.
     if may_have_record_of_original(service):
-        return False
+        return False  # Both the record and the files may have come with the copy.
     if any(node.serving.is_up and node.timelock_use.is_proved for node in nodes):
         return True  # They have it already, as after a migration by hand.
     if service.namespace in service.record.namespaces and service.uses_recorded_timelock_cluster:

@@ -22,6 +22,10 @@ from .nodes import HELD
 
 _MILLISECONDS_OF_A_LEAP = LEAP // 1000
 """How long a service takes for a leap's timestamps at a million a second, which none exceeds."""
+_REPAIR_FIRST = (
+    "Start no node before the repair invalidate, which also moves TimeLock's counter ahead. See 'Somebody restored a"
+    " backup' in the manual."
+)
 
 
 def count_lost_runs(service: ServiceFacts) -> int:
@@ -163,10 +167,17 @@ def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:
 
     # The gate judges only a live bound. Here the nodes are on TimeLock, or wait for the bound to be live again.
     repair = choose_repair(service)
-    if repair == RAISE:
-        # Somebody may have dropped the record of an embedded service, which then serves on, or has the operator's word.
-        is_unsafe = all(node.is_down for node in service.readable_nodes) and not service.request.accept_identity
-    else:
-        is_unsafe = repair == INVALIDATE and not can_read_highest(service)
     sign = find_sign_of_restore(service.store_reading, service.readings)
-    return [Refusal(OLDER_STORE_CODE, f"{sign} A node that starts now may repeat timestamps.")] if is_unsafe else []
+    alarm = Refusal(OLDER_STORE_CODE, f"{sign} A node that starts now may repeat timestamps.")
+    if repair == INVALIDATE and not can_read_highest(service):
+        return [alarm]  # Nothing shows that the namespace is above what the lost runs have led to.
+    if service.request.accept_identity:
+        return []
+    if repair == RAISE and all(node.is_down for node in service.readable_nodes):
+        return [alarm]  # If a node served, somebody might only have dropped the record.
+    is_timelock_in_use = any(node.serves_on_timelock for node in service.nodes)
+    if repair == INVALIDATE and not is_timelock_in_use:
+        # A TimeLock that was restored with the store is above all that the store shows, just as an intact one is.
+        found = f"{sign} If TimeLock was restored too, a node that starts now repeats timestamps."
+        return [Refusal(OLDER_STORE_CODE, found, _REPAIR_FIRST)]
+    return []

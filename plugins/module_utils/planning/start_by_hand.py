@@ -75,8 +75,9 @@ def _check_embedded_start(service: ServiceFacts, sources: Sources, readings: Rea
     if store.record.get("fence") and (behind_fence := check_fenced_service(store)):
         return behind_fence
     if in_the_open := check_sessions_beside_block(service):
-        is_only_session = not service.record.has_unfinished_run and describe_others(service)
-        return _refuse_beside_other_sessions(service) if is_only_session else in_the_open[0]
+        if describe_others(service) and not service.record.has_unfinished_run:
+            return _refuse_beside_other_sessions(service)
+        return in_the_open[0]
     seen = Observations(readings, accept_identity=service.request.accept_identity)
     return check_store_not_restored(store, seen) or _check_node_started_after_restore(service)
 

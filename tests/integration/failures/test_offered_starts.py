@@ -11,18 +11,19 @@ import re
 
 import pytest
 
-from histories.backups import CLOSING, RAISE, STATUS, follow_status, restore
+from histories.backups import CLOSING, RAISE, STATUS, back_up, follow_status, restore
 from histories.controller import simulating
 from histories.history import Event, History
 from histories.known import ONE, THREE, TWO, Edit, killed
 from histories.mutants import edited
-from histories.restores import TABLE, TABLES, restore_part
+from histories.restores import DUMP, TABLE, TABLES, TIMELOCK, restore_part
 from histories.simulation import Simulation
 from histories.world import CASSANDRA, CLOSED, CONFIG, OPEN, POSTGRES, Violation
 
 OFFERS_START = re.compile(r"On the host of|into service first|Then (re)?start")
 IS_OPEN = "the store is open, although the last run left it closed"
 MOVED = " -e timelock_accept_identity=moved"
+INVALIDATE = "repair.yml --limit orders -e timelock_repair_action=invalidate"
 ROLLED_BACK = ("migrate.yml", "reverse.yml")
 
 
@@ -142,6 +143,46 @@ def test_an_abort_with_a_reason_settles_a_move_for_good():
     assert all(map(simulation.world.serves, simulation.world.hosts))
     stop(simulation)
     assert follow_status(simulation) == []
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+@pytest.mark.parametrize("later", [["server_list.yml"], ["reverse.yml", "migrate.yml"]])
+def test_an_older_store_whose_timelock_was_restored_with_it_gets_the_repair_and_no_other_run(later, setup):
+    simulation = after("migrate.yml", setup=setup)
+    backup = back_up(simulation.world)
+    for command in later:
+        simulation.type(command)
+    restore(simulation, {DUMP: backup, TIMELOCK: backup})
+    assert is_alarm(read_status(simulation))
+    assert [offer.command for offer in simulation.screen.offers] == [INVALIDATE]
+    for command in ("resume.yml", "reverse.yml", "server_list.yml"):
+        simulation.type(command)
+        assert "bound-below-record" in simulation.screen.refused, command
+    assert follow_status(simulation) == [INVALIDATE, "resume.yml --limit orders"]
+
+
+def test_an_older_store_raises_no_alarm_while_a_node_serves_on_timelock_and_no_note_calls_its_repair_needless():
+    simulation = after("migrate.yml")
+    backup = back_up(simulation.world)
+    simulation.type("server_list.yml")
+    restore_part(simulation.world, DUMP, backup)
+    stop(simulation, THREE)
+    simulation.world.pass_time(700)
+    screen = read_status(simulation)
+    assert not is_alarm(screen)
+    assert INVALIDATE in screen
+    assert "no action is needed" not in screen
+    simulation.type("resume.yml")
+    assert all(map(simulation.world.serves, simulation.world.hosts))
+
+
+def test_the_operators_reason_lets_a_run_start_the_nodes_of_an_older_store_on_timelock():
+    simulation = after("migrate.yml")
+    backup = back_up(simulation.world)
+    simulation.type("server_list.yml")
+    restore(simulation, {DUMP: backup})
+    simulation.type("resume.yml" + MOVED)
+    assert all(map(simulation.world.serves, simulation.world.hosts))
 
 
 def test_nodes_that_serve_from_before_a_restore_get_no_further_node_started():

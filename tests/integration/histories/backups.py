@@ -49,7 +49,7 @@ _OF_EMBEDDED = [
 _OF_MIGRATED = [*["reverse.yml"] * 3, "server_list.yml"]
 _RENAME = "rename_namespace.yml -e timelock_rename_to=sales"
 _OF_UNFINISHED = ("resume.yml", "abort.yml")
-_UNASKED = ("resume.yml", "abort.yml", "migrate.yml", "rehearse.yml", "reverse.yml")
+_UNASKED = (*["resume.yml"] * 3, "abort.yml", "migrate.yml", "rehearse.yml", "reverse.yml", "server_list.yml")
 _PARTS_OF_STORE = (STORE, STORE, DUMP, DUMP, TABLES, TABLES, TABLES, TABLES_ALONE, TABLE, TABLE)
 _FAULTS_OF_REPAIR = ("kill", "kill_in_flight", "lose_answer", "time_out", "lose_store", "lose_timelock")
 _START_BY_HAND = re.compile(r"On the host of (.*)")
@@ -150,6 +150,8 @@ class Restore(NamedTuple):
     follows_held_files: bool = False
     """Whether the operator turns to the held files after that run."""
     has_read_runbook: bool = False
+    prefers_alternative: bool = False
+    """Whether the operator first types the last command that the status offers, and not the first."""
 
     def happen(self, simulation, events_at=None):
         """Let it happen. A draw passes ``events_at`` in place of the ``events``, and the history gets what came."""
@@ -168,8 +170,11 @@ class Restore(NamedTuple):
             simulation.story.append("The service works for a month.")
             work_for_a_month(simulation.world)
         restore(simulation, {part: simulation.backups[name] for part, name in self.parts}, self.has_read_runbook)
-        if self.unasked:
-            _type_run(simulation, self.unasked, events_at, self.follows_held_files)
+        first_command = self.unasked
+        if self.prefers_alternative and not first_command:
+            first_command = _find_alternative(simulation)
+        if first_command:
+            _type_run(simulation, first_command, events_at, self.follows_held_files)
             follow_status(simulation)
         else:
             follow_status(simulation, events_at, self.follows_held_files)
@@ -182,6 +187,13 @@ class Restore(NamedTuple):
         for field, default in self._field_defaults.items():
             if getattr(self, field) != default:
                 yield self._replace(**{field: default})
+
+
+def _find_alternative(simulation):
+    """Return the last command that the status offers beside its first; nothing if it has no other."""
+    simulation.type(STATUS)
+    offers = [offer for offer in simulation.screen.offers[1:] if offer.is_a_run and not offer.needs_a_fix]
+    return offers[-1].command.replace("=NUMBER", f"={_find_safe_number(simulation.world)}") if offers else ""
 
 
 def _no_events(_run, _call):
@@ -354,6 +366,8 @@ class BackupDraw(Draw):
         self._faults = ["kill"]
         self.simulation.type(command, self._inside())
         self.simulation.type(chance.choice(_OF_UNFINISHED))
+        if self.simulation.screen.refused and faults.is_unfinished(world):
+            self.simulation.type("resume.yml")  # It was too late to abort.
 
     def _draw_restore(self):
         chance = self._random
@@ -370,4 +384,5 @@ class BackupDraw(Draw):
             unasked=chance.choice(_UNASKED) if chance.random() < 0.15 else "",
             follows_held_files=chance.random() < 0.6,
             has_read_runbook=self._habits.random() < 0.5,
+            prefers_alternative=self._habits.random() < 0.3,
         )

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from .backups import CLOSING, Backup, Restore
 from .history import Command, Event, History
-from .restores import DUMP, STORE, TABLE, TABLES
+from .restores import DUMP, FILES, STORE, TABLE, TABLES, TIMELOCK
 from .world import BLIND, CASSANDRA, FENCE, OWN_MIGRATION, POOLED
 
 
@@ -316,7 +316,7 @@ CASES = {
         [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],
         Edit("gate/restores.py", "if not store.is_live or not has_embedded_node:", "if True:"),
         Edit("gate/restores.py", "if not store.is_live or covers(store.number, recorded):", "if True:"),
-        Edit("readings.py", 'max(int(self.record.get("seen_bound", 0)), int(self.entry.get("own_bound", 0)))', "0"),
+        Edit("readings.py", 'max(int(record.get("seen_bound", 0)), int(entry.get("own_bound", 0)))', "0"),
         Edit("planning/next_command.py", "check_start_by_hand(service, by_hand)"),
         Edit("planning/checks/node_checks.py", "check_start_by_hand(service, [node.name])", "None"),
         nodes=1,
@@ -328,7 +328,17 @@ CASES = {
     "a raise that has died goes on although the restore has undone a rename": _case(
         [MIGRATE, Backup("early"), Command(RENAME), Command("reverse.yml"),
          Restore(((DUMP, "early"),), events=(Event("kill", None, "raise_bound", 1),))],
-        Edit("planning/procedures/repair.py", "action == RAISE and service.record.has_unfinished_run"),
+        Edit("planning/procedures/repair.py", "continues_raise and backup.has_number_of_repair(service)"),
+    ),
+    "no run starts nodes on an older store whose TimeLock may have been restored with it": _case(
+        [MIGRATE, Backup("early", is_busy=True), Command("server_list.yml"),
+         Restore(((STORE, "early"), (TIMELOCK, "early")), unasked="resume.yml")],
+        Edit("planning/restored_backup.py", "repair == INVALIDATE and not is_timelock_in_use"),
+    ),
+    "no run starts nodes on TimeLock below the bound that a later run has seen": _case(
+        [MIGRATE, Backup("early"), killed("reverse.yml", "quiet_stop"), RESUME,
+         Restore(((TABLES, "early"), (FILES, "early")), unasked="resume.yml")],
+        Edit("gate/numbers.py", "not is_above(reached, known.recorded_bound)"),
     ),
     "the held file of a repair offers no release": _case(
         [Backup("early", is_busy=True),

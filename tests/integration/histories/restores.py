@@ -110,6 +110,8 @@ def can_be_seen(world: World, backups: Mapping[str, World]) -> bool:
     lacks_closing_or_invalidation = left.state not in (OPEN, world.store)
     if has_later_run and (lacks_closing_or_invalidation or left.number > world.bound):
         return True
+    if "identity" not in world.record.document:
+        return False  # The only run has died between its lock and its note of the store.
     has_new_table = left.table_oid != world.table_oid and not world.is_on_cassandra
     return has_new_table and world.store != INVALIDATED
 

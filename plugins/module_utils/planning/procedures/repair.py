@@ -164,7 +164,11 @@ def _check_running_nodes(service: ServiceFacts) -> Findings:
 def _check_namespace_is_own(service: ServiceFacts) -> Findings:
     """Refuse to move or to record a namespace that may be another installation's."""
     action = service.request.repair_action
-    if action in (RAISE, OPEN) or service.namespace not in service.timelock.namespaces or is_on_own_namespace(service):
+    if action in (RAISE, OPEN):
+        return []  # These move no counter, and a raise records only a namespace that is known to be the service's.
+    if service.namespace not in service.timelock.namespaces:
+        return []  # Nobody has it yet.
+    if is_on_own_namespace(service):
         return []
     # A fast-forward records no namespace. And the original's would be above every timestamp in a copy of its store.
     if action == FAST_FORWARD and backup.is_timelock_behind(service) and not may_have_record_of_original(service):
@@ -179,6 +183,15 @@ def _check_nodes_on_record(service: ServiceFacts, action_plan: ActionPlan) -> Fi
     if unlisted := ", ".join(name for name in elsewhere if name not in service.readings):
         return [Refusal("inventory-changed", f"The service's group lacks a recorded node: {unlisted}.")]
     return [*filter(None, [check_one_source(elsewhere)])]
+
+
+def _may_record_lack_rename(service: ServiceFacts) -> bool:
+    """Return whether a restore may have undone a rename, so that the files rightly name another namespace."""
+    if backup.count_lost_runs(service):
+        return True
+    # The lock of a raise that has died hides the lost runs. But the number that it has recorded allows for them.
+    continues_raise = service.request.repair_action == RAISE and service.record.has_unfinished_run
+    return continues_raise and backup.has_number_of_repair(service)
 
 
 def check_repair(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -201,9 +214,7 @@ def check_repair(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     findings = _check_namespace_is_own(service)
     if action != FAST_FORWARD:
         findings += _check_nodes_on_record(service, action_plan)
-    # A lost run may have been a rename. The lock of a raise that has died hides that, but its number allows for it.
-    continues_raise = action == RAISE and service.record.has_unfinished_run and backup.has_number_of_repair(service)
-    if not (backup.count_lost_runs(service) or continues_raise):
+    if not _may_record_lack_rename(service):
         findings += configuration_checks.check_namespace_matches_record(service, action_plan)
     if action != OPEN:
         findings += _check_raise(service, action_plan) if action == RAISE else _check_running_nodes(service)
@@ -218,8 +229,9 @@ def _claim_namespace(service: ServiceFacts) -> RecordedRunState:
     if service.request.repair_action != RAISE:
         return claim  # The nodes are on it, and _check_namespace_is_own has passed.
     if service.fresh_timestamp and has_left_namespace_before(service):
-        return claim
+        return claim  # The repair's number is above its counter, and the service may migrate to it again.
     if may_have_record_of_original(service):
+        # The raise makes the record this installation's, so the original's namespace must not stay in it.
         return {"namespace": "", "servers": [], "renamed_from": None, "rename_to": None}
     return {}
 
