@@ -1,7 +1,7 @@
 ---
 requires_ansible: ">=2.19.0"
 action_groups:
-  # Those with the same options, for module_defaults: which TimeLock, and which key-value service.
+  # Those with the same options, for module_defaults: which TimeLock, which store, and which node.
   timelock:
     - fleet_plan
     - timelock_fast_forward
@@ -14,3 +14,8 @@ action_groups:
     - timestamp_invalidate
     - timestamp_open
     - timestamp_restore
+  node:
+    - client_config
+    - client_config_info
+    - node_offline
+    - node_online

@@ -43,11 +43,12 @@ argument_specs:
         default: ""
         description:
           - A Jinja2 template on the controller, by its absolute path. It must render the whole file
-            O(atlasdb_config_path), configured for TimeLock. By default the collection edits the file on the node.
-          - Do not deploy it yourself before the migration. A node that starts with it migrates the store beside the
-            embedded nodes, which corrupts the data.
-          - The result must meet the same rules as an edited file. Otherwise the plan refuses it (C(config-template)).
-          - A separate runtime configuration file is still edited on the node.
+            O(atlasdb_config_path), configured for TimeLock. Without a template, the collection edits the file on the
+            node.
+          - Do not deploy the rendered file yourself before the migration. A node that starts with it uses TimeLock
+            while the other nodes are still embedded, which corrupts the data.
+          - The plan checks the rendered file, and refuses with C(config-template) if it is not a correct configuration
+            for TimeLock. A separate runtime configuration file is still edited on the node.
       atlasdb_config_root:
         type: str
         default: ""
@@ -61,48 +62,55 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The version of the service's AtlasDB client library, such as V(0.905.0). It determines which configuration
-            block gets TimeLock's servers.
-          - By default the collection reads it from the names of the libraries in O(atlasdb_library_paths), or in
-            C(service/lib) of a service in the SLS layout. If it finds none, the plan refuses
-            (C(config-version-unknown)).
+          - The version of the service's AtlasDB client library, such as V(0.905.0). The collection needs it because
+            versions of AtlasDB expect TimeLock's servers in different places of the configuration.
+          - By default the collection reads the version from the names of the jar files in O(atlasdb_library_paths). For
+            a service in Palantir's SLS layout, it also reads C(service/lib). If it finds no version, the plan refuses
+            with C(config-version-unknown).
       atlasdb_library_paths:
         type: list
         elements: path
         default: []
-        description: Folders on the node with the service's libraries, whose names show the version.
+        description: The folders on the node that contain the service's jar files. If O(atlasdb_version) is not set, the
+          collection reads AtlasDB's version from the names of these files.
       atlasdb_kvs_overrides:
         type: dict
         default: {}
         description:
-          - How the controller connects to the store, if that differs from the service's configuration or is encrypted
-            there. Keep passwords in a vault.
-          - For both stores, any of C(hosts), C(port), C(user), C(password), C(ca_path), C(client_cert), C(client_key)
-            and C(validate_certs).
-          - For PostgreSQL also C(database), C(table_prefix), C(search_path), C(sslmode) and C(service_user). The last
-            is the service's own login, if C(user) is another one.
-          - For Cassandra also C(keyspace), C(thrift_port), C(tls) and C(verify_names), and for a fence C(service_login)
-            with C(username) and C(password), if the service's own login is encrypted.
-          - C(namespace) is the service's namespace on TimeLock. It is used only if the configuration has a placeholder
-            for it.
+          - Settings with which the controller connects to the service's database. By default the controller uses the
+            address and the login in the service's configuration file. Set a key here if the controller needs another
+            value, or if the value in the file is encrypted. Keep passwords in a vault.
+          - The keys for both PostgreSQL and Cassandra are C(hosts), C(port), C(user), C(password), C(ca_path),
+            C(client_cert), C(client_key) and C(validate_certs).
+          - PostgreSQL also has the keys C(database), C(table_prefix), C(search_path), C(sslmode) and C(service_user).
+            If C(user) is not the service's own login, C(service_user) names the service's login.
+          - Cassandra also has the keys C(keyspace), C(thrift_port), C(tls), C(verify_names) and C(service_login). Set
+            C(service_login) only if you use O(atlasdb_kvs_new_login) and the service's present login is encrypted in
+            its file. It takes that login's C(username) and C(password).
+          - The key C(namespace) is the service's namespace on TimeLock. It is used only if the configuration file has a
+            placeholder in place of the namespace.
       atlasdb_config_harmless_keys:
         type: list
         elements: str
         default: []
-        description: Keys of the service's AtlasDB configuration that the plan refuses because it does not know them.
-          Name a key here if it changes neither the store nor the namespace. Spell it as the refusal does, such as
-          V(keyValueService.connection.testQuery). Plan and report list these keys. The name of a Java option counts
-          too, but the plan still refuses one that would undo the run's edit of the file.
+        description:
+          - Keys of the service's AtlasDB configuration that the plan shall accept although it does not know them. The
+            plan refuses an unknown key, because the key might select another database or namespace.
+          - List a key here if it changes neither. Spell it as the refusal does, such as
+            V(keyValueService.connection.testQuery). The plan and the report name the keys that you have listed.
+          - You can also list the name of a Java option. The plan still refuses an option that would undo the run's edit
+            of the configuration file.
       atlasdb_kvs_new_login:
         type: dict
         default: {}
         description:
-          - A new database login, which turns on the fence. The service gets this login, with C(username) and
-            C(password), in its configuration for TimeLock. The run disables the old login after all nodes have stopped,
-            and before it reads the final bound. That locks out every client with the old configuration.
-          - Create the login beforehand, with the rights of the old one. The collection needs a third login, in
-            O(atlasdb_kvs_overrides), with the right to disable the old one. Set this variable for the group of a
-            service, and keep the password in a vault.
+          - A new database login for the service. Setting it turns on the fence, which locks out any client that you
+            have forgotten, such as a nightly job with a copy of the old configuration.
+          - The migration writes the new login into the nodes' configuration. When all nodes have stopped, it disables
+            the old login, and only then reads the final bound.
+          - Create the new login beforehand, with the rights of the old one. The collection itself needs a third login
+            that may disable the old one. Name that third login in O(atlasdb_kvs_overrides).
+          - Set this variable for the group of a service, and keep the password in a vault.
         options:
           username:
             type: str
@@ -113,22 +121,30 @@ argument_specs:
       atlasdb_service_is_new:
         type: bool
         default: false
-        description: Whether the service has never run. Then its store may be empty, and the run does nothing with it.
-          C(plan.yml --diff) shows the configuration to give it before its first start.
+        description: Set this to V(true) for a service that has never run. The plan then accepts that its database is
+          empty, and a migration leaves the service alone. The playbook C(plan) with C(--diff) shows the configuration
+          to give it before its first start.
       atlasdb_service_manager:
         type: str
         default: systemd
         choices: [systemd, sysvinit, sls, command, supervisord, podman, docker, kubernetes]
         description:
-          - How the service is started and stopped. V(systemd) is a unit, V(sysvinit) a script in C(/etc/init.d), V(sls)
-            a folder with C(service/bin/init.sh), V(command) any two commands with a pid file, V(supervisord) a program
-            of supervisord, and V(podman) or V(docker) a container. With V(kubernetes) the host stands for a workload.
+          - How the service is started and stopped. Name the unit, script or container in O(atlasdb_service_unit).
+          - Use V(systemd) for a unit, V(sysvinit) for a script in C(/etc/init.d), and V(supervisord) for a program of
+            supervisord. Use V(sls) for a service in Palantir's layout, with C(service/bin/init.sh).
+          - Use V(podman) or V(docker) for a container. With V(kubernetes), the inventory's host stands for a Deployment
+            or a StatefulSet.
+          - For anything else, use V(command), and set O(atlasdb_start_command), O(atlasdb_stop_command) and
+            O(atlasdb_pid_file).
       atlasdb_service_unit:
         type: str
         default: "{{ atlasdb_service_name | default('') }}"
-        description: The name of the unit for V(systemd), of the script for V(sysvinit). For V(sls) it is the service's
-          root folder, for V(command) any label. For V(supervisord) it is the program's name, for V(podman) and
-          V(docker) the container's. For V(kubernetes) it is V(deployment/NAME) or V(statefulset/NAME).
+        description:
+          - The name by which O(atlasdb_service_manager) knows the service. By default it is O(atlasdb_service_name).
+          - Give the name of the unit for V(systemd), of the script for V(sysvinit), of the program for V(supervisord),
+            and of the container for V(podman) or V(docker).
+          - For V(sls), give the service's root folder. For V(kubernetes), write V(deployment/NAME) or
+            V(statefulset/NAME). For V(command), any label will do.
       atlasdb_kubernetes_context:
         type: str
         default: ""
@@ -148,36 +164,43 @@ argument_specs:
         type: dict
         default: {}
         version_added: 0.6.0
-        description: For a file that an init container writes, the path of its template in that container, by the path
-          of the file. It is needed only if the template cannot be identified by its file name.
+        description:
+          - Needed only if an init container generates the configuration file from a template, and the collection cannot
+            identify the template by its file name.
+          - Each key is the path of a generated file. Its value is the path of the template in the init container.
       atlasdb_kubernetes_paused:
         type: list
         elements: str
         default: []
         version_added: 0.4.0
         description:
-          - The tools that manage the workload or its configuration, and that you have paused for the run.
-          - A tool is V(argocd), V(flux), V(keda), V(external-secrets) or V(config-sync). Any other owner is named as
-            C(KIND/NAME), or by its C(KIND) alone.
+          - The tools that you have paused for the run. The plan refuses a workload that another tool manages, because
+            that tool could undo the run's changes. Pause the tool first, and then name it here.
+          - The known names are V(argocd), V(flux), V(keda), V(external-secrets) and V(config-sync). Name any other
+            owner of the workload as C(KIND/NAME), or by its C(KIND) alone.
       atlasdb_kubernetes_watch_seconds:
         type: int
         default: 5
         version_added: 0.5.0
-        description: Seconds for which a run checks that nothing overwrites its hold, before it stops any pod. The pods
-          serve meanwhile.
+        description: How many seconds a run waits between holding a workload and stopping its pods. During that time it
+          checks that no other tool overwrites the held configuration. The pods keep serving.
       atlasdb_start_command:
         type: str
         default: ""
-        description: The command that starts the service. It runs without a shell. Needed for V(command).
+        description: The command that starts the service. It runs without a shell. It is required with
+          O(atlasdb_service_manager=command).
       atlasdb_stop_command:
         type: str
         default: ""
-        description: The command that stops the service. It runs without a shell. Needed for V(command).
+        description: The command that stops the service. It runs without a shell. It is required with
+          O(atlasdb_service_manager=command).
       atlasdb_pid_file:
         type: str
         default: ""
-        description: The file with the service's process ID. Needed for V(command). By default it is every
-          C(var/run/*.pid) for V(sls), and C(/var/run/UNIT.pid) for V(sysvinit). The other managers do not use it.
+        description:
+          - The file with the service's process ID. It is required with O(atlasdb_service_manager=command).
+          - The manager V(sls) reads every C(var/run/*.pid) by default, and V(sysvinit) reads C(/var/run/UNIT.pid). The
+            other managers do not use a pid file.
       atlasdb_manager_user:
         type: str
         default: ""
@@ -193,9 +216,12 @@ argument_specs:
         elements: int
         default: []
         description:
-          - The TCP ports that the service listens on. The plan must see the node's process listen on them, and no
-            process may listen on them when the node is stopped. For a container, its own ports or the published ones.
-          - Without ports and health URL, a start waits for the ports that the node had before its stop.
+          - The TCP ports on which the service listens. For a container, give either its own ports or the published
+            ones.
+          - The plan checks that the node's process listens on these ports. After the stop, the run checks that nothing
+            listens on them.
+          - If you set neither this variable nor O(atlasdb_health_url), a start waits for the ports that the node had
+            before its stop.
       atlasdb_health_url:
         type: str
         default: ""
@@ -234,9 +260,10 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The service's log on the node, as a file, a folder, or a pattern with C(*). If a start fails, the message
-            has the last lines that were logged since, with secrets masked.
-          - The journal of a unit and C(var/log) of an SLS service are read by default.
+          - The service's log on the node, as a file, a folder, or a pattern with C(*). If a node fails to start, the
+            error shows the last lines that it has logged, with secrets masked.
+          - Without this variable, the run reads the journal of a systemd unit, or C(var/log) of a service in the SLS
+            layout.
       atlasdb_stop_timeout:
         type: int
         default: 120
@@ -244,12 +271,14 @@ argument_specs:
       atlasdb_stop_kill:
         type: bool
         default: false
-        description: Whether to kill the processes that are left after O(atlasdb_stop_timeout). By default the run
-          restores the service, and names the processes (C(node-still-running)).
+        description: Whether to kill the processes that still run after O(atlasdb_stop_timeout). By default the run does
+          not kill them. It fails with C(node-still-running), names the processes, and starts the nodes again with their
+          old configuration.
       atlasdb_start_timeout:
         type: int
         default: 300
-        description: Seconds to wait until the node serves, and then until the service takes its first timestamp.
+        description: How many seconds to wait for a started node to serve. The same limit then applies to the wait for
+          the service's first timestamp.
       atlasdb_restart_seconds:
         type: float
         default: 0
@@ -258,11 +287,15 @@ argument_specs:
       atlasdb_before_stop_tasks:
         type: str
         default: ""
-        description: A task file on the controller that runs for each node before it stops, such as for leaving a load
-          balancer. It runs inside the outage. If it fails, the service is restored.
+        description:
+          - A task file on the controller that runs for each node before the node stops. Use this hook to take the node
+            out of a load balancer, for example.
+          - Its time counts towards the outage. If it fails, the run undoes its changes to the service.
       atlasdb_after_start_tasks:
         type: str
         default: ""
-        description: A task file on the controller that runs for each node after it has started, such as for joining a
-          load balancer. It also runs for a restored node. If it fails, the run fails (C(hook-failed)), and the next run
-          repeats it.
+        description:
+          - A task file on the controller that runs for each node after the node has started. Use this hook to return
+            the node to a load balancer, for example. It also runs when a failed run starts a node again with its old
+            configuration.
+          - If the hook fails, the run fails with C(hook-failed). The next run repeats the hook.

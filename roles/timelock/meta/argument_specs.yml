@@ -16,28 +16,33 @@ argument_specs:
         type: dict
         default: {}
         description:
-          - The value of C(sslConfiguration) for TimeLock in the services' configuration. All paths are on the nodes.
-          - C(trustStorePath) is always needed, since an AtlasDB client does not start without it. C(trustStoreType),
-            C(keyStorePath), C(keyStorePassword), C(keyStoreType) and C(keyStoreKeyAlias) are optional.
+          - The TLS settings with which the nodes connect to TimeLock. The run writes them into each node's
+            configuration as C(sslConfiguration), so all paths are on the nodes.
+          - The key C(trustStorePath) is always required, because an AtlasDB client does not start without it. The keys
+            C(trustStoreType), C(keyStorePath), C(keyStorePassword), C(keyStoreType) and C(keyStoreKeyAlias) are
+            optional.
       timelock_ca_path:
         type: str
         default: ""
         description:
-          - A PEM file with the authorities that may issue the servers' certificates. By default those of the system.
-          - The file is on the controller, also with C(timelock_via), unless you set C(timelock_delegate).
+          - A PEM file with the certificate authorities that the controller trusts when it connects to TimeLock. By
+            default it trusts those of the system.
+          - The file is on the controller, even if you set C(timelock_via). If you set C(timelock_delegate), the file is
+            on that host.
       timelock_waves:
         type: list
         elements: int
         default: [1]
         description:
-          - How many services migrate at once, wave by wave. The last number applies to all later waves. V([1, 5])
-            migrates one service, and then five at a time.
+          - How many services migrate together, in one wave after another. The last number applies to all later waves.
+            For example, V([1, 5]) migrates one service first, and then five at a time.
           - The services of a wave share one outage.
       timelock_plan_file:
         type: str
         default: ""
-        description: A file on the controller for the plan, as JSON without secrets. C(plan.yml) writes it.
-          C(migrate.yml) carries out that plan, or refuses if a service has changed since (C(plan-stale)).
+        description: A file on the controller for the plan, as JSON without secrets. The playbook C(plan) writes it. If
+          you give the same file to C(migrate), the run carries out that plan. It refuses with C(plan-stale) if a
+          service has changed since.
 
   rehearse:
     short_description: Stop and restore services, to test a migration
@@ -47,16 +52,21 @@ argument_specs:
         type: bool
         default: false
         description:
-          - Whether C(rehearse.yml) restarts one node at a time. That needs a leader block that keeps its quorum without
-            one node.
-          - Requests stall for an election when the leader stops, so the leader stops last.
-          - Such a rehearsal does not check the store's sessions with all nodes down, and does not read the final bound.
+          - Whether a rehearsal restarts one node at a time, so that the service stays up. The other nodes must be
+            enough to elect a leader while one is down.
+          - Requests stall for an election when the leader stops. The run stops the leader last, so that there is only
+            one election.
+          - A rolling rehearsal tests less than a full one. It does not read the final bound, and does not check that
+            nobody else is connected to the store.
       timelock_rehearse_closes_store:
         type: bool
         default: false
         version_added: 1.1.0
-        description: Whether C(rehearse.yml) leaves the store closed, as a rollback does. A node that gets its file for
-          TimeLock too early then does not serve. A rolling rehearsal cannot do this.
+        description:
+          - Whether a rehearsal closes the store. A closed store has a mark on its timestamp table. Embedded nodes work
+            as before, but a node that gets its configuration for TimeLock too early does not serve, and so cannot
+            corrupt the data.
+          - A rolling rehearsal cannot close the store. On PostgreSQL, AtlasDB before 0.253.2 ignores the mark.
 
   status:
     short_description: Show the state of each service
@@ -69,15 +79,16 @@ argument_specs:
       timelock_fresh:
         type: bool
         default: false
-        description: Whether C(status.yml) takes a timestamp from each service's namespace. That is the only way to read
-          TimeLock's counter. If V(false), the checks that need the counter are skipped. The reading at the end of a run
-          does the same. A plan ignores this variable.
+        description:
+          - Whether the playbook C(status) takes a timestamp from each service's namespace. That is the only way to read
+            TimeLock's counter. With V(false), the status skips the checks that need the counter.
+          - The variable has the same effect on the status that a run takes at its end. A plan ignores it.
       timelock_history_hours:
         type: int
         default: 0
-        description: How many past hours C(status.yml) checks, to see that each service's timestamps only rose. It reads
-          the timestamps that clients recorded once a minute (C(_punch)), and fails if one was smaller than an earlier
-          one (C(timestamps-went-back)).
+        description: How many past hours the playbook C(status) searches for a timestamp that went back. AtlasDB's
+          clients write a timestamp to the table C(_punch) once a minute. The status fails with C(timestamps-went-back)
+          if one of these is smaller than an earlier one.
 
   reverse:
     short_description: Roll services back to embedded timestamps
@@ -86,14 +97,20 @@ argument_specs:
       timelock_lost:
         type: bool
         default: false
-        description: Set it for C(reverse.yml), C(resume.yml) or C(abort.yml) if TimeLock and its data are lost. The
-          rollback then relies on O(timelock_highest_issued), and the report says that this was not proved.
+        description:
+          - Set this to V(true) to roll a service back although TimeLock and its data are lost. It applies to the
+            playbooks C(reverse), C(resume) and C(abort).
+          - The run cannot ask TimeLock for its last timestamp, so it relies on your number in
+            O(timelock_highest_issued). The report says that this number was not proved.
       timelock_highest_issued:
         type: str
         default: ""
-        description: With O(timelock_lost), a number at least as high as every timestamp that TimeLock ever issued to
-          the service. You do not need it if the run can prove that no node ever was on TimeLock. A repair goes above
-          this number too. One that is too low corrupts the data, and one that is far too high stalls AtlasDB's sweep.
+        description:
+          - A number that no timestamp of the service has ever exceeded. A repair, or a rollback with O(timelock_lost),
+            makes sure that all later timestamps are above it.
+          - A number that is too low corrupts the data. A number that is far too high stalls AtlasDB's sweep of old
+            data.
+          - A rollback does not need the number if the run can prove that no node was ever on TimeLock.
 
   rename:
     short_description: Move a service to another namespace on TimeLock
@@ -103,7 +120,7 @@ argument_specs:
       timelock_rename_to:
         type: str
         default: ""
-        description: The new namespace that C(rename_namespace.yml) gives to a service.
+        description: The new namespace that the playbook C(rename_namespace) gives to a service.
 
   server_list:
     short_description: Give migrated services a new list of TimeLock servers
@@ -116,9 +133,11 @@ argument_specs:
           {{ groups['timelock_servers'] | default([])
              | atlasdb.timelock.server_urls(
                hostvars, timelock_protocol, 'timelock_port' | atlasdb.timelock.typed, timelock_context_path) }}
-        description: The base URL of every server of the TimeLock cluster. By default the collection builds the URLs
-          from the hosts in the group C(timelock_servers), using C(timelock_server_address) or else C(ansible_host). If
-          somebody else runs TimeLock, name the URLs yourself.
+        description:
+          - The base URL of every server of the TimeLock cluster. Set this if TimeLock's servers are not in your
+            inventory.
+          - By default the collection builds the URLs from the hosts in the group C(timelock_servers). It uses each
+            host's C(timelock_server_address), or else its C(ansible_host).
 
   release_lock:
     short_description: Release the locks of a dead run
@@ -129,13 +148,14 @@ argument_specs:
         default: ""
         choices: ["", invalidate, raise, fast-forward, open, accept]
         version_added: 1.1.0
-        description: The repair that C(repair.yml) does, in place of finishing a migration by hand. C(status.yml) prints
-          the one that a service needs, and the runbook explains each.
+        description: Which repair the playbook C(repair) makes. If a service needs a repair, the playbook C(status)
+          prints the command with the right value. Without a value, C(repair) finishes a migration that somebody began
+          by hand.
       timelock_release_lock:
         type: str
         default: ""
-        description: The name of a run that has died. C(repair.yml) then releases the locks of that run, and does
-          nothing else. C(status.yml) shows the name. Other playbooks ignore this option.
+        description: The name of a run that has died, as the playbook C(status) shows it. With this variable, the
+          playbook C(repair) releases the locks of that run and does nothing else. Other playbooks ignore it.
 
   first_plan:
     short_description: Plan a procedure, and the reference of all variables
@@ -159,28 +179,31 @@ argument_specs:
       timelock_context_path:
         type: str
         default: ""
-        description: The context path of these servers, such as V(/timelock/api), if they do not answer at their root.
+        description: The path under which the servers in the group C(timelock_servers) answer, such as V(/timelock/api).
+          Leave it empty if they answer at their root.
       timelock_server_version:
         type: str
         default: ""
         description:
-          - The version of the TimeLock servers, such as V(0.905.0). The servers do not report it. The plan refuses a
-            version below 0.643.0, since it can issue a timestamp twice, and one that is too old for a service's client.
-          - A bare version is the tag of AtlasDB that the servers are built from. Palantir's own packages count
-            otherwise. Write such a number as V(palantir-0.1295.0).
+          - The version of the TimeLock servers, such as V(0.905.0). Set it so that the plan can check the version,
+            which the servers do not report themselves.
+          - The plan refuses a version below 0.643.0, because such a server can issue a timestamp twice. It also refuses
+            a version that is too old for a service's AtlasDB client.
+          - Give the version of AtlasDB from which the servers were built. Palantir's own TimeLock packages are numbered
+            differently. Write their number with a prefix, as in V(palantir-0.1295.0).
       timelock_reach_unchecked:
         type: str
         default: ""
         description:
-          - The reason why a node cannot reach TimeLock or its store during the plan, such as V(a hook opens the
-            firewall). Set it for a node, a service or all.
-          - The node then connects to no server, and a fault in its key store or trust store is only a warning. Plan and
-            report list that as not checked, with this reason.
+          - Set this if a node cannot reach TimeLock or its store until the migration begins. The value is your reason,
+            such as V(a hook opens the firewall). You can set it for a node, for a service, or for all hosts.
+          - The plan then does not test the node's connections, and only warns of a fault in its key store or trust
+            store. The plan and the report list the connections as not checked, with your reason.
       timelock_client_cert:
         type: str
         default: ""
-        description: A PEM file with the certificate that the collection presents to TimeLock, on the host of
-          O(timelock_ca_path).
+        description: A PEM file with the client certificate that the collection presents to TimeLock. The file is on the
+          same host as O(timelock_ca_path), which is normally the controller.
       timelock_client_key:
         type: str
         default: ""
@@ -188,7 +211,7 @@ argument_specs:
       timelock_validate_certs:
         type: bool
         default: true
-        description: Whether the collection verifies the servers' certificates.
+        description: Whether the collection verifies the certificates of TimeLock's servers.
       timelock_timeout:
         type: float
         default: 30
@@ -196,9 +219,12 @@ argument_specs:
       timelock_via:
         type: str
         default: ""
-        description: A host of the inventory through which the controller reaches the stores and TimeLock, if it has no
-          route of its own. The controller uses the host's sshd, with the login that Ansible has there. The work is
-          still done on the controller, with its clock, packages and files. Set it for all hosts.
+        description:
+          - A jump host, for a controller that cannot reach the stores and TimeLock directly. Name a host of the
+            inventory, and set the variable for all hosts.
+          - The controller tunnels its connections through that host's SSH server, with the login that Ansible uses
+            there. The work is still done on the controller, so the jump host needs no Python packages or certificates
+            for it.
       timelock_via_kubernetes:
         type: list
         elements: str
@@ -212,10 +238,12 @@ argument_specs:
         type: str
         default: "{{ timelock_via or 'localhost' }}"
         description:
-          - A host that connects to the stores and to TimeLock instead of the controller. It needs the packages of the
-            collection's C(requirements.txt), and the files that O(timelock_ca_path) and similar variables name.
-          - It can only be used with C(status.yml). Every other playbook refuses it (C(delegate-elsewhere)), and works
-            with O(timelock_via).
+          - A host that connects to the stores and to TimeLock in place of the controller. By default the controller
+            does that itself, through O(timelock_via) if that is set.
+          - Only the playbook C(status) accepts such a host. Every other playbook refuses it with C(delegate-elsewhere),
+            so use O(timelock_via) for them.
+          - The host needs the packages of the collection's C(requirements.txt), and the files that O(timelock_ca_path)
+            and similar variables name.
       timelock_pipelining:
         type: bool
         default: true
@@ -228,25 +256,25 @@ argument_specs:
         default: manual
         choices: [manual, automated]
         description:
-          - Who invalidates the bound. With V(manual) it is this collection. With V(automated) it is the service's own
-            AtlasDB client when the first node starts, and the run checks the result.
-          - The plan refuses V(automated) for clients whose own migration does nothing (C(migration-unsuitable)). Set it
-            for the group of a service.
+          - Who invalidates the bound. With V(manual), the run does it. With V(automated), the service's own AtlasDB
+            client does it when the first node starts, and the run checks the result. Set it for the group of a service.
+          - Some old clients cannot do that. The plan refuses V(automated) for them, with C(migration-unsuitable).
       timelock_client_log:
         type: str
         default: ""
         description:
-          - With O(timelock_migration=automated), the path of the client's log on the nodes. The log must then show the
-            migration.
-          - Clients before 0.318.0 log only the backup, and on PostgreSQL nothing. The run expects only that from them.
+          - The path of the service's log on the nodes, for O(timelock_migration=automated). If you set it, the run also
+            checks that the AtlasDB client has logged its migration.
+          - The run expects less of clients before AtlasDB 0.318.0. On Cassandra they log only that they have saved the
+            bound, and on PostgreSQL they log nothing.
       timelock_side_by_side:
         type: int
         default: 1
         description:
-          - How many services migrate at a time, each independently, so that none waits for another. V(0) is one for
-            each processor of the controller. There are never more than Ansible has forks.
-          - With more than one, the last number of O(timelock_waves) is ignored, and all remaining services are one
-            wave. V([1, 5]) then migrates one service first, and after it the others side by side.
+          - How many services migrate at the same time, each with its own outage and without waiting for the others.
+            V(0) means one service for each processor of the controller. Ansible's C(--forks) limits the number.
+          - Above V(1), this variable replaces the last number of O(timelock_waves). With the waves V([1, 5]), one
+            service migrates first, and then all others migrate side by side.
       timelock_max_failed_services:
         type: int
         default: 0
@@ -254,63 +282,71 @@ argument_specs:
       timelock_max_proof_age:
         type: float
         default: 300
-        description: The maximum age, in seconds, of the proof that the nodes are down, when the run invalidates the
-          bound or disables the old login.
+        description: For how many seconds the run trusts its proof that all nodes are down. If the proof is older than
+          that, the run neither invalidates the bound nor disables the old database login.
       timelock_window_limit:
         type: float
         default: 0
-        description: How many seconds a service may be down before its bound is invalidated. If it takes longer, the
-          service is restored (C(window-too-long)). V(0) is no limit.
+        description:
+          - How many seconds a service may be down before its bound is invalidated. If the run takes longer to get
+            there, it starts the nodes again with their old configuration, and fails with C(window-too-long). V(0) means
+            no limit.
+          - The limit does not cover the rest of the outage, in which the nodes start on TimeLock.
       timelock_reverse_margin:
         type: int
         default: 10000000
-        description: How far above TimeLock's last timestamp C(reverse.yml) sets the bound.
+        description: How far above TimeLock's last timestamp a rollback sets the new bound.
       timelock_quiet_seconds:
         type: float
         default: 15
-        description: How many seconds C(reverse.yml) and C(rename_namespace.yml) check that no client takes timestamps
-          from the namespace. The service is down meanwhile.
+        description: How many seconds a rollback or a rename waits after the stop, to check that no other client takes
+          timestamps from the service's namespace. The service is down during that time.
       timelock_idle_seconds:
         type: float
         default: 70
-        description: Replaces O(timelock_quiet_seconds) if the store may not show every client, as on Cassandra. An idle
-          client takes a timestamp once a minute, or as often as its C(punchIntervalMillis) says. This value must be
-          longer than that interval.
+        description:
+          - The longer wait that replaces O(timelock_quiet_seconds) if the store cannot list all of its clients, as on
+            Cassandra.
+          - The wait must be long enough for an idle client to give itself away. Such a client takes a timestamp once a
+            minute. If your services set a longer C(punchIntervalMillis), raise this value above it.
       timelock_reverse_on_failure:
         type: bool
         default: true
         description:
-          - Whether a migration rolls back by itself if no node that it starts serves on TimeLock, or if TimeLock
-            becomes unavailable before a start. A rename likewise returns to the old namespace. The service then serves
-            as before, and the run fails.
-          - With V(false) the nodes that were not tried stay held until the next run.
+          - Whether a migration rolls back by itself if no node starts on TimeLock, or if TimeLock becomes unavailable
+            before the first start. The service then serves as before, and the run fails. In the same cases, a rename
+            returns to the old namespace.
+          - With V(false), the run only fails. The nodes that it has not tried to start stay held until the next run.
       timelock_reverse_opens_store:
         type: bool
         default: false
         version_added: 0.6.0
         description:
-          - Whether a rollback, also an automatic one, opens the store to the client's own migration at its end.
-          - By default the store stays closed, so a node that is started with a file for TimeLock does not serve. On an
-            open store such a node migrates the store while the embedded nodes serve, and timestamps go back. No
-            playbook needs an open store.
-          - The run first checks for C(timelock_idle_seconds) that no client waits to migrate it. The nodes serve
-            meanwhile.
-          - It does not open the store of a service that is rolled back already.
+          - Whether a rollback leaves the store open, so that AtlasDB's own migration can work on it later. No playbook
+            of this collection needs that. The variable also applies to an automatic rollback.
+          - By default a rollback closes the store, so that a node which starts with a configuration for TimeLock does
+            not serve. On an open store, such a node would serve beside the embedded nodes, and timestamps would go
+            back.
+          - Before it opens the store, the run checks for O(timelock_idle_seconds) that no such node is waiting. The
+            service is up during that time.
+          - The variable has no effect on a service that is already rolled back.
       timelock_start_together:
         type: bool
         default: false
         description:
-          - Whether all nodes of a service start at once. By default one starts first, and the others when it serves.
-          - Every node needs the same proofs either way. If none serves, O(timelock_reverse_on_failure) applies.
-          - It has no effect where the client migrates itself (O(timelock_migration=automated)).
+          - Whether all nodes of a service start at once. By default one node starts first, and the others start when it
+            serves.
+          - The run makes the same checks of each node either way. If no node serves, O(timelock_reverse_on_failure)
+            applies. This variable has no effect with O(timelock_migration=automated).
       timelock_steady_seconds:
         type: float
         default: 30
         version_added: 0.4.0
         description:
-          - Seconds for which every node must have served before its service counts as done.
-          - A run waits for that after its first wave, and once more at its end. The service is up meanwhile.
-          - With V(0) the second wave begins at once. The run still reads every node at its end.
+          - For how many seconds every node must have served before its service counts as done. This catches a node that
+            crashes soon after its start. The service is up during that time.
+          - A run waits after its first wave of services, and once more at its end. With V(0) it does not wait, but
+            still checks every node at its end.
       timelock_store_timeout:
         type: float
         default: 60
@@ -320,17 +356,18 @@ argument_specs:
         type: float
         default: 15
         description:
-          - Seconds to wait until the store has closed the sessions of stopped nodes.
-          - After a store was unavailable, the run waits this long for unlisted clients to reconnect, so that it finds
-            them.
+          - How many seconds to wait for the store to close the sessions of the stopped nodes.
+          - The run waits just as long after a store was unavailable. That gives any client outside the inventory time
+            to reconnect, so that the run can find it.
       timelock_ignore_sessions:
         type: list
         elements: dict
         default: []
         description:
-          - Sessions at PostgreSQL that are not AtlasDB clients, such as monitoring. Name C(user) and C(application)
-            exactly as C(pg_stat_activity) shows them. Any other session stops the run.
-          - An entry that matches the nodes' own sessions is refused.
+          - PostgreSQL sessions that may stay connected during the outage because they are not AtlasDB clients, such as
+            those of your monitoring. Any other session in the service's database stops the run.
+          - Give C(user) and C(application) exactly as C(pg_stat_activity) shows them. The plan refuses an entry that
+            matches the nodes' own sessions.
         options:
           user:
             type: str
@@ -345,74 +382,92 @@ argument_specs:
         elements: str
         default: []
         description:
-          - Addresses or networks of clients of Cassandra that belong to no service in C(atlasdb_services), such as
-            V(10.0.3.17) or V(10.1.0.0/16). With the group C(cassandra_nodes), a connection from anywhere else stops the
-            run. The same applies to the clients of a pooler whose hosts are in C(postgres_poolers).
-          - Never name an address of one of the service's own nodes.
+          - The addresses or networks of other programs that may stay connected to Cassandra during the outage, such as
+            V(10.0.3.17) or V(10.1.0.0/16). List only clients that belong to no service in C(atlasdb_services). Never
+            list the address of one of the service's own nodes.
+          - The run checks these connections on the hosts of the group C(cassandra_nodes). A connection from an unknown
+            address stops the run. The same applies to a connection pooler whose hosts are in the group
+            C(postgres_poolers).
       timelock_kvs_poolers:
         type: list
         elements: str
         default: []
         version_added: 0.4.0
         description:
-          - Every pooler that leads to the service's PostgreSQL database, as C(host:port). The run checks the clients of
-            each, in the plan and in the outage, also if no node uses it. Without a port, 6432 is meant.
-          - The run queries a PgBouncer for its clients. If a pooler does not list them, its host must be in
-            C(postgres_poolers).
+          - Every connection pooler that leads to the service's PostgreSQL database, as C(host:port). The port is 6432
+            if you omit it. List a pooler even if no node uses it, because another client may.
+          - The run checks the clients of each pooler, during the plan and during the outage. It can ask PgBouncer for
+            its clients. For a pooler that does not list its clients, put its host into the group C(postgres_poolers).
       timelock_accept_unproven:
         type: str
         default: ""
         description:
-          - The reason for continuing without a proof that is unavailable, in your own words. The report prints it.
-          - It does not override a proof that has failed. A mere yes or no is refused (C(reason-missing)).
+          - Lets a run continue when it cannot make one of its checks, such as that no process of the service is left.
+            Make the check yourself first, because a mistake can corrupt the data. A check that the run has made, and
+            that has failed, still stops the run.
+          - The value is a sentence that says what you have checked, and the report prints it. A mere yes or no is
+            refused with C(reason-missing).
       timelock_confirmed_down:
         type: list
         elements: str
         default: []
         version_added: 0.6.0
         description:
-          - The nodes, by their names in the inventory or the record, that you confirm to be down, where the run cannot
-            prove it. Each must stay down until the run is finished, and never start with an outdated file.
-          - Such a node leaves the record if it cannot be read, and the report says so. All other checks still apply.
-          - It also takes the name that C(second-timestamp-service) gives to an unknown client which no run can see.
-          - And it takes a host of C(cassandra_nodes) that is out of reach, and has no client of the service.
-          - Give it with C(-e) for one run. In the inventory it would still apply after the node has come back.
+          - The nodes that you confirm to be down, when the run cannot prove it itself. An example is a node whose host
+            is dead. Give it with C(-e), and not in the inventory, where it would still apply after the node has come
+            back.
+          - Each of these nodes must stay down until the run has finished, and must never start with an outdated
+            configuration. Otherwise it can corrupt the data. All other checks still apply.
+          - If the run cannot reach a confirmed node, it removes the node from its list of the service's nodes. The
+            report says so.
+          - A refusal may also tell you to confirm something that is not a node. That is either an unknown client, by
+            the name that C(second-timestamp-service) gives it, or an unreachable host of C(cassandra_nodes) to which no
+            client of the service is connected.
       timelock_accept_identity:
         type: str
         default: ""
-        description: The reason for resuming an unfinished run although the identity of its store has changed
-          (C(kvs-identity)), such as after a failover, or for starting embedded nodes after their database was moved
-          (C(bound-below-record)). The new store must have everything that the old store had committed. The plan shows
-          the reason.
+        description:
+          - Lets a run continue although the service's database is not the one that the last run saw, as after a
+            failover or a move. The value is your reason, which the plan shows.
+          - Set it only if the new database has everything that the old one had committed. Otherwise timestamps can
+            repeat.
+          - You need it to resume an unfinished run that is refused with C(kvs-identity). You also need it to start
+            embedded nodes whose database was moved, if the status reports C(bound-below-record).
       timelock_accept_start_risk:
         type: str
         default: ""
         version_added: 1.1.0
-        description: The reason for going on although the plan predicts that a node will not start, such as V(a hook
-          installs the new password). It waives no proof, but if you are wrong the service may stay down. Plan and
-          report show each such finding with the reason.
+        description:
+          - Lets a run continue although the plan predicts that a node will not start again. The value is your reason,
+            such as V(a hook installs the new password). The plan and the report show each prediction with your reason.
+          - If you are wrong, the service may stay down. The checks that protect the timestamps still apply.
       timelock_accept_jump:
         type: str
         default: ""
         version_added: 1.2.0
-        description: The reason for a O(timelock_highest_issued) that is more than 10^14 above every number that the run
-          has read (C(jump-too-large)). Such a jump stalls AtlasDB's targeted sweep for two days or more, and cannot be
-          undone. It lifts no other refusal.
+        description:
+          - Lets a run use a very high O(timelock_highest_issued). The value is your reason. Without it, the plan
+            refuses with C(jump-too-large) if that number is more than 10^14 above every number that the run has read.
+          - Such a jump stalls AtlasDB's targeted sweep for two days or more, and cannot be undone. This variable
+            overrides no other refusal.
       timelock_adopt_namespace:
         type: bool
         default: false
-        description: Whether the service may use a namespace that already exists on TimeLock, although no record shows
-          that it belongs to this service. A repair needs it too, before it moves or records such a namespace.
+        description:
+          - Whether the service may use a namespace that already exists on TimeLock, although no earlier run shows that
+            it belongs to this service. Set it only if you are sure that no other service uses the namespace.
+          - A repair needs this variable too, before it fast-forwards such a namespace or records it as the service's.
       timelock_take_over_run:
         type: str
         default: ""
-        description: The name of a run whose lock this run takes over. Use it only for a run that has ended for good.
-          C(status.yml) shows its name.
+        description: The name of a dead run whose lock this run takes over. The playbook C(status) shows the name. First
+          make sure that C(ansible-playbook) no longer runs on the other run's machine.
       timelock_cleanup_tasks:
         type: path
         default: ""
-        description: A file of tasks, by its absolute path. They run once, on the controller, at the end of a run, also
-          of one that is refused. C(timelock_run_failed) tells them whether the run will fail.
+        description: A task file on the controller, by its absolute path. Its tasks run once, on the controller, at the
+          end of a run, even if the run is refused. They can read the variable C(timelock_run_failed) to see whether the
+          run will fail.
       timelock_skip_refused:
         type: bool
         default: false
@@ -421,13 +476,15 @@ argument_specs:
       timelock_repair:
         type: bool
         default: false
-        description: Whether the run only finishes migrations that somebody began by hand. C(repair.yml) sets it.
+        description: Whether the run only finishes migrations that somebody began by hand. The playbook C(repair) sets
+          this variable, so you do not need to.
       timelock_report_dir:
         type: str
         default: >-
           {{ 'timelock-reports' | atlasdb.timelock.beside_inventory(
              inventory_dir | default(playbook_dir, true), ansible_inventory_sources) }}
         description:
-          - The folder on the controller for the journals and reports of the runs. The run creates it with mode 0700.
-          - By default it is C(timelock-reports) beside the inventory. If the inventory is a folder, it is
-            C(.timelock-reports) inside, since Ansible reads every other file there as an inventory.
+          - The folder on the controller for the reports, patches and journals of the runs. The run creates it with mode
+            0700.
+          - By default it is C(timelock-reports) beside the inventory. If the inventory is a folder, the default is
+            C(.timelock-reports) inside that folder, because Ansible would read any other name there as an inventory.

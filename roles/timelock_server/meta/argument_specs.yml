@@ -29,8 +29,8 @@ argument_specs:
       timelock_server_distribution:
         type: str
         default: ""
-        description: TimeLock's package, C(sls.tgz) or C(tgz), in the SLS layout. A path on the controller, or a URL
-          that the servers fetch. It is needed until every server has the version.
+        description: TimeLock's package, an C(sls.tgz) or C(tgz) file in Palantir's SLS layout. Give a path on the
+          controller, or a URL that the servers can fetch. You can omit it once every server has this version installed.
       timelock_server_checksum:
         type: str
         default: ""
@@ -59,17 +59,18 @@ argument_specs:
         type: str
         default: "{{ ansible_host | default(inventory_hostname) }}"
         description:
-          - The name or address by which the other servers and the clients reach the server. Its certificate must name
-            it.
-          - It cannot change later, since it identifies the member together with C(timelock_port).
+          - The name or address by which the other servers and the clients reach this server. The server's certificate
+            must contain it. By default it is the host's C(ansible_host), or else its name in the inventory.
+          - You cannot change it later, because TimeLock identifies a member of the cluster by its address and port.
       timelock_server_admin_address:
         type: str
         default: ""
         version_added: 0.4.0
         description:
-          - The address on which the admin port listens; V(0.0.0.0) for all. That port has neither TLS nor a login.
-          - If empty, a new server gets V(127.0.0.1). An existing server keeps its address, with a warning unless that
-            is loopback.
+          - The address on which TimeLock's admin port listens, or V(0.0.0.0) for all addresses. That port has neither
+            TLS nor a login.
+          - If you leave it empty, a new server listens on V(127.0.0.1), and an existing server keeps its address. The
+            run warns if that address is not a loopback address.
       timelock_server_admin_port:
         type: int
         default: 8422
@@ -77,18 +78,26 @@ argument_specs:
       timelock_server_data_directory:
         type: path
         default: "{{ timelock_server_root }}/var/data/paxos"
-        description: The folder of Paxos' files. It must not exist before the first start, so it cannot be a mount
-          point. The folder above it may be one, if the server's user can write there.
+        description:
+          - The folder for the files of Paxos, TimeLock's consensus protocol. By default it is C(var/data/paxos) in
+            O(timelock_server_root).
+          - The folder must not exist before the server's first start, so it cannot be a mount point. Its parent may be
+            a mount point, if the server's user can write there.
       timelock_server_sqlite_directory:
         type: path
         default: "{{ timelock_server_root }}/var/data/sqlitePaxos"
-        description: The folder of the SQLite database. The rules of O(timelock_server_data_directory) apply. Neither
-          directory may be inside the other.
+        description:
+          - The folder for TimeLock's SQLite database. By default it is C(var/data/sqlitePaxos) in
+            O(timelock_server_root).
+          - Like O(timelock_server_data_directory), it must not exist before the server's first start. Neither of the
+            two folders may be inside the other.
       timelock_server_backup_directory:
         type: path
         default: "{{ timelock_server_root }}/backups"
-        description: The folder for backups of the Paxos and SQLite directories, which the role makes before an upgrade.
-          Only root can read them. The role never removes one.
+        description:
+          - The folder for backups of the server's two data directories. By default it is C(backups) in
+            O(timelock_server_root).
+          - The role makes a backup before each upgrade, and never removes one. Only root can read the backups.
       timelock_server_keystore:
         type: str
         default: ""
@@ -112,10 +121,8 @@ argument_specs:
         type: str
         default: PEM
         choices: [PEM, PKCS12, JKS]
-        description:
-          - >-
-            The type of the trust store. A V(PKCS12) store must have no password: TimeLock opens it without one, and
-            finds no authority otherwise. keytool always sets one.
+        description: The type of the trust store. A V(PKCS12) trust store must have no password, because TimeLock opens
+          it without one. Do not create it with C(keytool), which always sets a password.
       timelock_server_lab_ca:
         type: bool
         default: false
@@ -126,7 +133,8 @@ argument_specs:
         default: >-
           {{ 'timelock-lab-ca' | atlasdb.timelock.beside_inventory(
              inventory_dir | default(playbook_dir, true), ansible_inventory_sources, true) }}
-        description: The folder on the controller for the certificate authority of O(timelock_server_lab_ca).
+        description: The folder on the controller for the certificate authority of O(timelock_server_lab_ca). By default
+          it is C(timelock-lab-ca) beside the inventory, or C(.timelock-lab-ca) inside an inventory that is a folder.
       timelock_server_manager:
         type: str
         default: systemd
@@ -136,7 +144,7 @@ argument_specs:
       timelock_server_unit:
         type: str
         default: timelock
-        description: The name of the unit.
+        description: The name of the server's systemd unit.
       timelock_server_open_files:
         type: int
         default: 65536
@@ -144,13 +152,14 @@ argument_specs:
       timelock_server_start_timeout:
         type: int
         default: 300
-        description: Seconds to wait until a server answers, and for each later call of the cluster, with its elections.
-          A call gets C(timelock_timeout) if that is longer.
+        description: How many seconds to wait for a started server to answer. The same limit applies to each later
+          request to the cluster, which may have to wait for an election. If C(timelock_timeout) is longer, those
+          requests use it instead.
       timelock_server_stop_timeout:
         type: int
         default: 60
-        description: Seconds to wait until a server has stopped. Then systemd kills it. Without a unit the server is not
-          killed, and the run ends there.
+        description: How many seconds to wait for a server to stop. After that, systemd kills the server. With
+          O(timelock_server_manager=sls), the server is not killed, and the run fails.
       timelock_server_settings:
         type: dict
         default: {}
@@ -166,9 +175,10 @@ argument_specs:
       timelock_server_accept_old_version:
         type: str
         default: ""
-        description: The reason for installing a version that can issue a timestamp twice.
+        description: Lets the role install a version of TimeLock before 0.643.0, which can issue a timestamp twice. The
+          value is your reason.
       timelock_server_proof_namespace:
         type: str
         default: timelock-servers
         description: The namespace from which the role takes timestamps, to check that they increase across every
-          restart. Do not change it later. A new namespace starts at 1, below all recorded timestamps.
+          restart of a server. Do not change it later. A new namespace starts at 1, so the check would fail.

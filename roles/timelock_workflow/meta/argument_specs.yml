@@ -12,7 +12,7 @@ argument_specs:
       timelock_plan_file:
         type: path
         required: true
-        description: The approved plan, as written by C(plan.yml).
+        description: The approved plan, as the playbook C(plan) has written it.
       timelock_workflow_job_template:
         type: str
         required: true
@@ -20,7 +20,7 @@ argument_specs:
       timelock_workflow_name:
         type: str
         default: Move to TimeLock
-        description: The name of the workflow. The role owns its nodes, its description and its variables.
+        description: The name of the workflow. The role overwrites this workflow's nodes, description and variables.
       timelock_workflow_organization:
         type: str
         default: Default
@@ -28,12 +28,14 @@ argument_specs:
       timelock_workflow_plan_path:
         type: str
         default: "{{ timelock_plan_file | default('') | expanduser | realpath }}"
-        description: The path of the plan file in a job's container.
+        description: The path of the plan file inside a job's container. By default it is the same path as
+          O(timelock_plan_file).
       timelock_workflow_canary:
         type: list
         elements: str
         default: []
-        description: The services that migrate before the approval. By default that is the first by name.
+        description: The services that migrate first, before the workflow waits for an approval. By default that is one
+          service, the first by name.
       timelock_workflow_group_size:
         type: int
         default: 20
