@@ -16,5 +16,5 @@ bugfixes:
     A failure names its step by the title that the run has shown, and says which nodes do not serve, where it called
     them missing.
   - >-
-    ``docs/refusals.md`` has a row with its own remedy for each cause of a code. For ``fence-unsupported``,
+    ``docs/refusals.md`` has its own remedy for each cause of a code. For ``fence-unsupported``,
     ``config-store-unsupported`` and ``reverse-multi-node`` its two columns gave opposite advice. The codes stay.

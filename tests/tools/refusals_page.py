@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import re
 import sys
+import textwrap
 from collections.abc import Mapping
 from pathlib import Path
 from types import ModuleType
@@ -22,18 +23,21 @@ MEANINGS = Path(__file__).with_suffix(".yml")
 NAMES = re.compile(
     r"ansible-doc -t role(?: atlasdb[a-z.]+)+|ss -t[a-z]+|--limit\b|\b[a-z]+_[a-z_]+(?:\.yml)?|\b[a-z]+\.(?:yml|txt)\b"
 )
-TABLE_HEAD = "| code | what it means | what to do |\n|---|---|---|"
+ADVICE_LABEL = "**What to do:**"
 OPENING = """\
-# Refusals
+# Refusals and their codes
 <!-- tests/tools/refusals_page.py writes this page. Edit refusal.py or refusals_page.yml, and run it. -->
 
-When the collection refuses to continue, it prints `CODE: what was found. What to do next.` Search this page for the
-code. A code with several causes has a row for each, and the message's own advice is the one for its cause. Modules
-return the three parts as `code`, `found` and `do`. The codes do not change between versions. The
-[glossary](glossary.md) defines the terms.
+When the collection cannot continue safely, it stops with a *refusal*. The message begins with a code, such as
+`node-unhealthy`. It then says what the run found, and what you should do. Search this page for the code to learn more.
 
-Most codes come from the *plan*, before anything is changed. For the others, the entry begins with the phase: *prepare*
-(before any node is stopped), *window* (while nodes are stopped: see [the runbook](runbook.md)) or *status*."""
+Some codes have several causes. The advice in your message is the one for your cause, so follow the message first.
+
+Most refusals come from the plan, before anything has been changed. If a run has failed and nodes are down, begin with
+[If it goes wrong](runbook.md).
+
+Programs may rely on the codes, which do not change between releases. A module returns the three parts of a refusal as
+`code`, `found` and `do`."""
 
 
 Meaning = str | list[dict[str, str]]
@@ -50,27 +54,28 @@ def written(advice: Mapping[str, str], manual: ModuleType) -> str:
     """The page with this advice, by code. ``manual`` is the collection's module of that name."""
     blocks = [OPENING]
     for topic, codes in meanings().items():
-        rows, sections = [], []
+        blocks.append(f"## {topic}")
         for code, meaning in codes.items():
-            do = _marked(advice[code], manual)
-            if isinstance(meaning, list):
-                rows += _format_rows(code, meaning, do)
-            elif "\n\n" in meaning:
-                sections.append(f"### `{code}`\n{meaning}\n**Do:** {do}")
-            else:
-                rows += _format_rows(code, [{"cause": meaning}], do)
-        blocks += [f"## {topic}", "\n".join([TABLE_HEAD, *rows]), *sections]
+            blocks += [f"### `{code}`", _format_meaning(meaning, _marked(advice[code], manual))]
     return "\n\n".join(blocks) + "\n"
 
 
-def _format_rows(code: str, causes: list[dict[str, str]], usual_advice: str) -> list[str]:
-    """A row for each cause. Only the first has the code's anchor."""
-    rows: list[str] = []
-    for cause in causes:
-        anchor = "" if rows else f'<a id="{code}"></a>'
-        cells = (f"{anchor}`{code}`", cause["cause"], cause.get("do", usual_advice))
-        rows.append(f"| {' | '.join(' '.join(cell.split()) for cell in cells)} |")
-    return rows
+def _format_meaning(meaning: Meaning, usual_advice: str) -> str:
+    if isinstance(meaning, list):
+        return "\n\n".join(_format_cause(cause["cause"], cause.get("do", usual_advice)) for cause in meaning)
+    if "\n\n" in meaning:
+        return f"{meaning}\n{_wrap(f'{ADVICE_LABEL} {usual_advice}')}"
+    return _wrap(f"{meaning} {ADVICE_LABEL} {usual_advice}")
+
+
+def _format_cause(cause: str, advice: str) -> str:
+    """One item of a code's list of causes."""
+    return _wrap(f"- {cause} {ADVICE_LABEL} {advice}", indent="  ")
+
+
+def _wrap(paragraph: str, indent: str = "") -> str:
+    words = " ".join(paragraph.split())
+    return textwrap.fill(words, 120, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
 
 
 def _marked(advice: str, manual: ModuleType) -> str:

@@ -4,812 +4,917 @@
 ---
 # What each code of refusal.py means, by topic, in Markdown. refusals_page.py makes docs/refusals.md of both.
 # A code whose causes need different remedies has a list. A cause without `do` gets the code's advice in refusal.py.
-# One paragraph becomes a row of the topic's table, and a longer text a section below it.
+# Write each cause so that it is understood without the others.
 
 The inventory and the controller:
   inventory-empty: |
-    No host is in the group `atlasdb_services`, or no TimeLock server is named.
+    No host is in the group `atlasdb_services`, or the inventory names no TimeLock server.
   inventory-service-unnamed: |
-    A node has no `atlasdb_service_name`, so it is unknown which nodes must stop together. YAML reads some names as a
-    number, a date or a boolean.
+    A node has no `atlasdb_service_name`, so the run cannot know which nodes must stop together. This also happens if
+    YAML reads the name as a number, a date or a boolean.
   inventory-name-unusable: |
-    Ansible would read a host's name as a pattern or as `localhost` (`127.0.0.1`), and act on the wrong hosts. Or a name
-    is not printable, or a TimeLock server's name contains a `/`.
+    A host has a name that the run cannot use safely. Ansible would read the name as a pattern or as `localhost` (as it
+    does with `127.0.0.1`), and act on the wrong hosts. A name is also refused if it has an unprintable character, or if
+    it is a TimeLock server's and contains a `/`.
   inventory-service-split: |
-    `--limit` or [a job slice](execution-environment.md#job-slices) leaves out some nodes of a service, which would keep
-    issuing timestamps. If a host and a group have the same name, `--limit` selects the host: rename one, or list every
-    node.
-  inventory-node-missing: |
-    The leader block (in a rollback, the one to be restored) lists more nodes than the inventory. A missing node would
-    keep issuing timestamps. If `leaders` is a single placeholder, the plan compares only `quorumSize`.
-    Or the embedded nodes all run, and are too few to elect a leader.
+    The run includes only some nodes of a service, because of `--limit` or [a job slice in
+    AWX](execution-environment.md#job-slices). The other nodes would keep issuing timestamps.
+
+    If a host and a group have the same name, `--limit` selects only the host. Rename one of them, or list every node.
+  inventory-node-missing:
+    - cause: |
+        The leader block in the service's configuration lists more nodes than the inventory has. The run could not stop
+        the missing node, which would keep issuing timestamps. A rollback checks the leader block that the nodes are
+        about to get. If a placeholder hides the list of leaders, the plan compares the inventory with `quorumSize`
+        instead.
+    - cause: |
+        All embedded nodes of the inventory are running, but they are too few to elect a leader.
+      do: |
+        Follow the steps in the message, and see [Change the leader blocks](leader-blocks.md#change-the-leader-blocks).
   inventory-node-shared: |
-    Two nodes on one host share a configuration file, unit, pid file, command or block of a runtime file. Migrating one
-    would affect the other: see [two services on one machine](inventory.md#two-services-on-one-machine).
+    Two nodes on one host share something that a run changes: a configuration file, a unit, a pid file, a command, or a
+    block of a runtime file. Migrating one node would affect the other. See [two services on one
+    machine](setups/two-services.md).
   inventory-vars-disagree:
     - cause: |
-        Nodes of one service differ in a service-wide variable, or [two groups give a host different service
-        names](inventory.md#where-to-set-variables).
+        The nodes of one service have different values for a variable that applies to the whole service. Or a host is in
+        [two groups that give it different service names](inventory.md#where-to-set-variables).
     - cause: |
         The nodes name different TimeLock clusters.
       do: |
         Select the services of one cluster with `--limit`.
     - cause: |
-        A `when` on the playbook's import is true for only some hosts.
+        You import the playbook with a `when` that is true for only some hosts.
       do: |
         Give the condition the same value for all hosts.
   inventory-vars-internal: |
-    Your variable would override a role's internal result. For example, `timelock_release_lock` is an option, but
-    `timelock_released` is not.
+    You have set a variable in which the collection keeps a result of its own, and your value would override that
+    result. For example, `timelock_release_lock` is an option, but `timelock_released` is internal.
   inventory-vars-invalid: |
-    An option is missing, invalid or [not read](inventory.md#where-to-set-variables), a [hook](inventory.md#hooks) would
-    fail, or a file would be written into the inventory. A timeout of 0 does not mean "no limit". `-e NAME=VALUE` and a
-    survey pass strings, even empty ones: pass a dictionary as JSON, and omit a variable to get its default.
+    A variable is missing, has an invalid value, or is set [where the run does not read
+    it](inventory.md#where-to-set-variables). The code also appears if a [hook](setups/hooks.md) would fail, or if the
+    run would write a file into the inventory's folder.
+
+    A timeout of 0 is invalid, and does not mean "no limit". Note also that `-e NAME=VALUE` and AWX's surveys always
+    pass a string, even an empty one. Pass a dictionary as JSON, and omit a variable to get its default.
   inventory-changed: |
-    The handover record lists a node that is missing from the service's group. That node could run unnoticed, now or
-    after a reboot, with a different timestamp source than the others.
+    An earlier run recorded a node that is now missing from the service's group. That node could be running, or could
+    start after a reboot, and get its timestamps from another source than the other nodes.
   inventory-namespace-shared: |
-    Two services have the same namespace or timestamp table, so a change to one would affect both.
+    Two services have the same namespace or the same timestamp table, so a change to one would affect both.
   delegate-elsewhere: |
-    `timelock_delegate` is not the controller, whose clock measures the age of proofs.
-    [`timelock_via`](inventory.md#stores-and-timelock-behind-another-host) routes only the connections through that
-    host. `status.yml` accepts either variable.
+    `timelock_delegate` names another host than the controller, which only `status` allows. A run must do its work on
+    the controller, because it measures the age of its checks by the controller's clock. To reach the stores through
+    another host, use [a jump host](setups/jump-host.md).
   controller-requirements:
     - cause: |
-        A Python package is missing on the controller or on `timelock_delegate`.
+        A Python package is missing on the controller, or on the host that `timelock_delegate` names.
     - cause: |
-        Kubernetes needs `kubectl`, and `awx_workflow.yml` needs the collection `awx.awx`.
+        `kubectl` is missing, which a service on Kubernetes needs. Or the collection `awx.awx` is missing, which the
+        playbook `awx_workflow` needs.
       do: |
-        Install it on the controller.
+        Install what is missing on the controller.
     - cause: |
         ansible-core is too old. A run that changes a service needs 2.19.4 or later.
       do: |
         Upgrade it, as the message shows.
     - cause: |
-        Hooks and side-by-side runs use [internals of ansible-core](architecture.md#ansibles-insides), which a new
-        release has moved.
+        ansible-core is too new. Hooks, and services that migrate side by side, rely on [internals of
+        ansible-core](architecture.md#ansibles-insides) that this release has changed.
       do: |
-        For hooks, install an earlier release of ansible-core. Otherwise add `-e timelock_side_by_side=1`.
+        If you use hooks, install an earlier release of ansible-core. Otherwise add `-e timelock_side_by_side=1`.
   internal-error: |
-    The planner crashed on this service, and nothing was done to it. `status`, `resume`, `abort` and any run with
-    `timelock_skip_refused` continue with the other services.
+    The collection crashed while it planned this service, and did nothing to the service. The playbooks `status`,
+    `resume` and `abort` continue with the other services. So does any run with `timelock_skip_refused`.
   reason-missing: |
-    A variable whose name begins with `timelock_accept_` is a boolean, but must be a reason.
+    A variable whose name begins with `timelock_accept_` is set to a yes or a no. Its value must be your reason, in
+    words.
 
 The nodes' configuration:
   config-missing:
     - cause: |
-        *Plan, window.* A configuration file or its saved copy cannot be read. Or the inventory names a backup, such as
-        `install.yml.bak`.
+        The run cannot read a node's configuration file, or the copy of it that an earlier run saved. The code also
+        appears if the inventory names a backup of the file, such as `install.yml.bak`.
     - cause: |
-        *In `reverse.yml`.* The nodes' leader block was not saved.
+        A rollback cannot restore the nodes' leader block, because no node has a saved copy of its embedded
+        configuration.
       do: |
-        Follow the message, and see [Back to embedded timestamps](runbook.md#back-to-embedded-timestamps).
+        Follow the message, and see [Back to embedded timestamps](afterwards.md#back-to-embedded-timestamps).
   config-invalid:
     - cause: |
-        AtlasDB would not start with this file, [the service's own checker](inventory.md#the-services-own-checker)
-        rejects it, or the collection cannot edit it safely. A file may have 4 MiB.
+        A node's configuration file has a fault. AtlasDB would not start with it, [the service's own
+        checker](setups/checker.md) rejects it, or the collection cannot edit it safely. A file larger than 4 MiB is
+        refused too.
     - cause: |
-        The collection does not know a key, or a Java option such as `-Ddw.*`.
+        The file has a key that the collection does not know, or the service runs with an unknown Java option such as
+        `-Ddw.*`.
       do: |
-        If it changes neither store nor namespace, add it to `atlasdb_config_harmless_keys`.
+        If the setting changes neither the store nor the namespace, add it to `atlasdb_config_harmless_keys`.
     - cause: |
-        [A Java option](inventory.md#java-options) would undo the run's edit of the file.
+        [A Java option](setups/java-options.md) of the service would undo the run's edit of the file.
       do: |
         Move the setting into the node's file, and restart the node without the option.
     - cause: |
-        The file has no AtlasDB block, or two.
+        The collection finds no AtlasDB block in the file, or finds two.
       do: |
-        Set `atlasdb_config_root`.
+        Say where the block is, in `atlasdb_config_root`.
   config-nodes-disagree:
     - cause: |
-        Nodes of one service differ in namespace, store or timestamp source.
+        The nodes of one service differ in their namespace, in their store, or in where they get their timestamps.
     - cause: |
-        They differ because they belong to different services.
+        The nodes differ because they really belong to different services.
       do: |
         Correct `atlasdb_service_name` in the inventory, and change no file.
     - cause: |
-        *Plan, status.* A node is still held by a run that finished without it.
+        One node is still held, because an earlier run finished without it.
       do: |
-        Follow the message, and see [A node is gone for good](runbook.md#a-node-is-gone-for-good).
+        Follow the message, and see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
   config-namespace-illegal:
     - cause: |
-        TimeLock would reject the name. It reserves `leader`, `leaderPaxos`, `tl`, `lw` and `lk`.
+        TimeLock would reject the name of the service's namespace. Among others, it rejects its reserved names `leader`,
+        `leaderPaxos`, `tl`, `lw` and `lk`.
     - cause: |
-        *On Cassandra.* The name has a `-`, which a keyspace's name cannot contain.
+        The service is on Cassandra, and its namespace contains a `-`. The namespace is also the keyspace's name, which
+        cannot contain one.
       do: |
         Choose a namespace of only letters, digits and `_`.
     - cause: |
-        *In `rename_namespace.yml`.* TimeLock would reject the new name.
+        TimeLock would reject the new name that you gave to the playbook `rename_namespace`.
       do: |
         Correct `timelock_rename_to`.
   config-namespace-mismatch:
     - cause: |
-        The namespace differs from the database's name, or from `timelock.client`. Under a wrong name, the service would
-        begin at timestamp 1.
+        The namespace in the configuration differs from the database's name, or from `timelock.client`. Under a wrong
+        namespace, the service would begin again at timestamp 1.
     - cause: |
-        *In `rename_namespace.yml`.* On Cassandra, the namespace is the keyspace's name.
+        You ran `rename_namespace.yml` for a service on Cassandra, where the namespace must be the keyspace's name.
       do: |
-        Keep the namespace: such a service cannot be renamed.
+        Keep the namespace. A service on Cassandra cannot be renamed.
   config-changed: |
-    *Prepare, window.* A configuration file changed after the run staged its new version, or a held node's saved copy
-    changed. The next run stages it again. Or a deployment pointed a link such as `current` to another release, which
-    has no hold.
+    Something changed a node's configuration during the run, in one of these ways:
+
+    - The file changed after the run had prepared its new version. The next run prepares it again.
+    - The saved original of a held node's file changed.
+    - A deployment pointed a link such as `current` to another release, whose file is not held.
   config-not-writable:
     - cause: |
-        *Plan, window.* The configuration folder is full, read-only, immutable or not writable for the login.
+        The folder of the configuration file is full, read-only or immutable, or Ansible's user may not write there.
     - cause: |
-        Ansible cannot run modules, because the node's disk is broken or its temporary folder is full.
+        Ansible cannot run its modules on the node, because the node's disk is broken or its temporary folder is full.
       do: |
         Repair that disk, or free space on it.
     - cause: |
-        *On Kubernetes.* The file or its template does not come from a mutable ConfigMap or Secret.
+        On Kubernetes, the file or its template does not come from a ConfigMap or a Secret that can be changed.
       do: |
         Deploy the workload with [a mutable copy](kubernetes.md#an-immutable-configuration).
   config-template: |
-    `atlasdb_config_template` does not render a TimeLock configuration for this service, or has more than 4 MiB.
-    `plan --diff` without the template shows what the file should contain.
+    The template in `atlasdb_config_template` does not render a TimeLock configuration for this service, or is larger
+    than 4 MiB. To see what the file should contain, run `plan --diff` without the template.
   config-version-unknown:
     - cause: |
-        `atlasdb_version` is not set, and the node's jar names do not show it. The version decides where the TimeLock
-        block belongs. If it is misplaced, a node starts with embedded timestamps.
+        `atlasdb_version` is not set, and the names of the node's jar files do not show the version. The version decides
+        where TimeLock's settings belong in the file. If they are in the wrong place, the node starts with embedded
+        timestamps.
     - cause: |
-        `timelock_server_version` is not an AtlasDB tag.
+        `timelock_server_version` is not a version of AtlasDB.
       do: |
         Set it to the version in the name of the servers' `atlasdb-client` jar.
   config-client-too-old: |
-    AtlasDB before 0.49.0 needs a lock service that TimeLock no longer has.
+    The service uses AtlasDB before 0.49.0. Such a client needs a lock service that TimeLock no longer has.
   config-store-unsupported:
     - cause: |
-        The store is neither PostgreSQL nor Cassandra.
+        The service's store is neither PostgreSQL nor Cassandra.
     - cause: |
-        PostgreSQL is too old.
+        The service's PostgreSQL server is too old.
       do: |
-        Upgrade the database server first. The message names the version that it needs.
+        Upgrade the database server first. The message names the version that the collection needs.
     - cause: |
-        The collection cannot interpret a URL or a key that selects the database or table, such as `socketFactory` or
-        another `driverClass`.
+        The collection cannot tell which database or table the service uses. The configuration has a URL or a key that
+        it cannot interpret, such as `socketFactory` or another `driverClass`.
       do: |
-        Set the keys that the message names in `atlasdb_kvs_overrides`, to the service's own values.
+        In `atlasdb_kvs_overrides`, set the keys that the message names to the service's own values.
     - cause: |
-        The Cassandra hosts have different ports.
+        The Cassandra hosts in the configuration have different ports.
       do: |
         Give them all the same port.
   config-secret-encrypted:
     - cause: |
-        A credential, an address or the namespace in the file is encrypted, or is a placeholder such as `${KEYSPACE}`. A
-        namespace that you supply is written into the configuration.
+        A login, an address or the namespace in the configuration file is encrypted, or is a placeholder such as
+        `${KEYSPACE}`. If you supply the namespace, the run writes it into the file.
     - cause: |
-        A fence would have to replace an encrypted login or password.
+        You have set `atlasdb_kvs_new_login`, but the login or password that the run would have to replace in the file
+        is encrypted.
       do: |
         Render the new file with `atlasdb_config_template`.
   config-tls-missing:
     - cause: |
-        `timelock_client_ssl` lacks `trustStorePath`, which even `http` needs.
+        `timelock_client_ssl` has no `trustStorePath`. AtlasDB needs one even if TimeLock uses plain `http`.
     - cause: |
-        It has an unknown option, or a path that begins with `~`.
+        `timelock_client_ssl` has an unknown option, or a path that begins with `~`.
       do: |
         Correct that option.
     - cause: |
-        The service's user cannot read a trust store or key store.
+        The service's user cannot read the trust store or the key store.
       do: |
-        Let that user read it. `namei -l FILE` shows what is in the way.
+        Let that user read the file. `namei -l FILE` shows which permission is in the way.
     - cause: |
-        The client [cannot load the store](inventory.md#what-the-plan-tries-on-each-node).
+        AtlasDB [could not load the trust store or the key store](setups/tls.md#what-the-plan-tries-on-each-node).
       do: |
         Correct its password or type, or convert it as the message shows.
   config-rewritten: |
-    *After a start, status.* The node's start regenerated its configuration, usually from a template, and undid the
-    run's change. The run stops the node, even if it serves, and writes the right file again. Do not start it by hand
-    until this is fixed.
+    When the node started, it generated its configuration file again, usually from a template. That undid the run's
+    change. The run stops such a node even if it serves, and writes the right file again. Do not start the node by hand
+    until you have fixed the cause.
   hold-impossible:
     - cause: |
-        *Plan, window.* The hold would not keep the node from starting. The file is a link or a mount, or the service
-        reads another copy, as in a [container](inventory.md#containers).
+        The run holds a node by replacing its configuration file, but that would not keep this node from starting. The
+        file is a link or a mount, or the service reads another copy of it, as in a [container](setups/containers.md).
     - cause: |
-        Somebody rewrote the held file or removed its marker.
+        While a node was held, somebody rewrote its configuration file, or removed the file `.NAME.timelock-held` beside
+        it.
       do: |
         Pause whatever did that, and see [Nodes stay held](runbook.md#nodes-stay-held).
     - cause: |
-        A held node came up during a rehearsal.
+        During a rehearsal, a node started although it was held.
       do: |
-        Find out which file the service reads, and name that in `atlasdb_config_path`.
+        Find out which file the service really reads, and name that file in `atlasdb_config_path`.
 
 Where timestamps come from:
   config-remote-timestamps: |
-    The configuration has `timestamp` and `lock` blocks: the service takes its timestamps from another service, which
-    the plan names, and has no bound of its own.
+    This service takes its timestamps from another service, through the blocks `timestamp` and `lock` in its
+    configuration. It has no bound of its own, so the collection cannot migrate it. The plan names the other service.
   config-has-dependents: |
-    Another service takes its timestamps from this one, and would stop working after the migration. The plan finds only
-    dependents that are in the inventory and in `--limit`.
+    Another service takes its timestamps from this one, and would stop working after the migration. The plan finds such
+    a service only if it is in the inventory and within `--limit`.
   service-is-one-instance: |
-    Two services share a timestamp table, and one takes its timestamps from the other. They are one AtlasDB instance
-    under two names.
+    Two services of the inventory share a timestamp table, and one takes its timestamps from the other. They are really
+    one AtlasDB service under two names.
   config-mixed-active:
     - cause: |
-        *Plan, status.* Some nodes are configured for TimeLock, but the store is active. If both kinds of node run, the
-        service has two timestamp sources.
+        Some nodes are configured for TimeLock, but the store has not been invalidated. If both kinds of node are
+        running, the service gets timestamps from two sources.
     - cause: |
-        The same, but the store is [closed](runbook.md#a-closed-store), so those nodes cannot serve.
+        Some nodes are configured for TimeLock, but cannot serve because the store is
+        [closed](closed-store.md#a-closed-store).
       do: |
-        Give them their embedded file again, and restart them.
+        Give those nodes their embedded file again, and restart them.
     - cause: |
-        *Window.* The run has started no node, because by the record another node may use a different source.
+        During an outage, the run did not start any node, because another node may be using a different source of
+        timestamps.
       do: |
         Start no node by hand. Run `status`, and do what it says.
   config-other-timelock:
     - cause: |
-        *Plan, status.* A node has other TimeLock servers or TLS settings than the inventory. Two clusters have separate
-        counters. If the nodes' TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost).
+        A node's configuration has other TimeLock servers or TLS settings than the inventory. If the two lists name
+        different clusters, their counters differ too. If the cluster in the node's file is gone for good, see [TimeLock
+        is lost](repairs.md#timelock-is-lost).
     - cause: |
-        The two lists share a server, so they mean the same cluster. That is harmless.
+        The node's list of TimeLock servers differs from the inventory's, but the two have a server in common. They mean
+        the same cluster, so the difference is harmless.
       do: |
-        Correct the inventory, or run `server_list.yml`.
+        Correct the inventory, or run the playbook `server_list`.
     - cause: |
-        A rollback is unfinished, and the list has none of the servers with which it began.
+        A rollback is unfinished, and the inventory now has none of the TimeLock servers with which the rollback began.
       do: |
-        List them again.
+        List those servers in the inventory again.
     - cause: |
-        A node has a different namespace than the record.
+        A node has another namespace than the one that the last run recorded for the service.
       do: |
-        Stop it at once, give it the recorded namespace, and see [Timestamps went
-        back](runbook.md#timestamps-went-back). If the record is older than the node's last run, check the reports for a
-        later rename.
+        Stop the node at once, give it the recorded namespace, and see [Timestamps went
+        back](wrong-state.md#timestamps-went-back). If the store has lost the node's last run, as after a restore, check
+        your reports for a rename that it has lost too.
   config-drifted: |
-    *Status, end of a run.* A migrated node has an older configuration again, usually from configuration management, and
-    will not serve after its next start. If the store is an old copy, or the node has its namespace from before a
-    rename, timestamps are issued twice: see [Status says wrong](runbook.md#status-says-wrong).
+    A migrated node has an older configuration file again, usually because configuration management has brought it back.
+    The node will not serve after its next start.
+
+    In two cases the node would serve, and repeat timestamps: if the store is an old copy, or if the file has the
+    namespace from before a rename. See [Status says wrong](wrong-state.md#status-says-wrong).
   invalidated-after-rollback: |
-    The service was rolled back and not migrated again, but its store is invalidated. A node that started with a
-    TimeLock configuration may have done that while the others served.
+    The service was rolled back and has not been migrated since, but its store is invalidated. A node that started with
+    a configuration for TimeLock may have invalidated it, while the other nodes still served with embedded timestamps.
   node-on-old-service:
     - cause: |
-        *Plan, status.* The store is invalidated, but a node with its old file still issues the rest of its block, up to
-        1,000,000 timestamps.
+        The store is invalidated, but a node is still running with its old configuration. It can issue up to 1,000,000
+        more timestamps from memory.
     - cause: |
-        The node's file is for TimeLock, but the node was not restarted. Behind a proxy, merely touching the file looks
-        the same.
+        The store is invalidated and the node's file is for TimeLock, but the node has not been restarted since it got
+        that file. If the node reaches TimeLock through a proxy, merely touching the file gives the same message.
       do: |
-        Stop it now, and check that its process is gone. Then run `status`, which says whether you may start it.
+        Stop the node now, and check that its process is gone. Then run `status`, which says whether you may start it.
     - cause: |
-        The same, and the store is active.
+        The node's file is for TimeLock, the node has not been restarted since it got that file, and the store has not
+        been invalidated.
       do: |
-        Stop it now, and see [Files for TimeLock, and an active
-        store](runbook.md#files-for-timelock-and-an-active-store).
+        Stop the node now, and see [Files for TimeLock, and an active
+        store](wrong-state.md#files-for-timelock-and-an-active-store).
   second-timestamp-service:
     - cause: |
-        *Plan, window, status.* The bound rose while no node served, and another client has a session at the store, or
-        could have one unseen. That client, such as a job with a copy of the old file, may be issuing timestamps. The
+        The bound rose while no node was serving, so some other client may be issuing timestamps. An example is a job
+        with a copy of the old configuration. The run sees another client at the store, or cannot rule one out, so the
         [nodes stay held](runbook.md#nodes-stay-held).
     - cause: |
-        *Status.* `_punch` shows two blocks in use at once.
+        The status has found that two clients issue embedded timestamps at the same time. It sees that in the table
+        `_punch`, to which each client writes a timestamp once a minute.
       do: |
         Stop every node and every other client of the store, and see [Timestamps went
-        back](runbook.md#timestamps-went-back).
+        back](wrong-state.md#timestamps-went-back).
     - cause: |
-        *Status, rehearsal.* The service's own embedded nodes or pods have several elections.
+        The service's own embedded nodes or pods do not elect one common leader, so several of them issue timestamps.
       do: |
-        Leave only one node running, and see [Several elections](runbook.md#several-elections).
+        Leave only one node running, and see [Several elections](leader-blocks.md#several-elections).
   store-copied: |
-    *Plan, status.* The store has the handover record of another installation, as after a refresh of staging from a
-    backup of production. Its timestamps come from that installation's source.
+    The store is a copy of another installation's store, as after filling staging from a backup of production. The
+    timestamps in its data were issued to that other installation.
   store-reactivated: |
-    *Plan, window, status.* Every node is configured for TimeLock, but the store is active. Somebody restored a backup,
-    rolled back by hand, or changed only the nodes' configuration.
+    Every node is configured for TimeLock, but the store is not invalidated, so an embedded node could start. Somebody
+    restored a backup, rolled back by hand, or changed only the nodes' configuration.
   timestamps-went-back: |
-    *Status, plan.* Clients record a timestamp every minute, and one was smaller than an earlier one. With
-    `timelock_history_hours`, this may be a past event. [A clock](runbook.md#what-status-says) that was set back by
-    over five minutes looks the same: check the machine's log. If the message names a run, see [services that 0.1.0 has
-    moved](upgrades.md#services-that-010-has-moved).
+    The service's clients write a timestamp to the store every minute, and one of these was smaller than an earlier one.
+    If you ran the status with `timelock_history_hours`, this may have happened in the past.
+
+    A machine's clock that was set back by more than five minutes gives the same message, so check the machine's log for
+    that. If the message names a run, see [the upgrade page](upgrades.md#services-that-010-has-moved).
   migration-by-hand: |
-    *Plan, status.* Somebody began a manual migration: every node is down and configured for TimeLock, the store is
-    active, TimeLock has no such namespace, and no run is recorded. Timestamps are safe as long as no node starts.
+    Somebody began a migration by hand and did not finish it. Every node is down and configured for TimeLock, but the
+    store is not invalidated, and TimeLock does not have the namespace. The data is safe as long as no node starts.
 
 The store:
   kvs-unreachable: |
-    *Plan, window.* The store does not respond, has too few replicas up, or has a transient error. Or the controller
-    lacks [the files to verify its certificate](inventory.md#tls). In the window, a run waits for
-    `timelock_store_timeout`. Then the nodes stay held, because the state of the store is unknown.
+    The store does not respond, has too few replicas up, or returns a temporary error. The code also appears if the
+    controller lacks [the files to verify the store's certificate](setups/tls.md).
+
+    During the outage, the run waits for the store for `timelock_store_timeout`. After that it fails and leaves the
+    nodes held, because it does not know the state of the store.
   kvs-rejected:
     - cause: |
-        *Plan, prepare, window.* The store returns a permanent error, such as from a trigger, a constraint or a full
-        disk, so the run does not wait.
+        The store rejects one of the run's statements with a lasting error, such as from a trigger, a constraint or a
+        full disk. The run does not try again.
     - cause: |
-        The service's sessions are read-only, so a node would not start again.
+        The service's database sessions are read-only, so a node would not start again.
       do: |
         Have the administrator turn `default_transaction_read_only` off for the service's login.
   kvs-denied:
     - cause: |
-        The login is rejected, or lacks [a right](privileges.md). The message says which, and shows the `GRANT` if it
-        can.
+        The store rejects the login, or the login lacks [a right that the run needs](privileges.md). The message says
+        which, and shows the statement that grants the right if it can.
     - cause: |
-        *Window, on Cassandra.* A node that was down does not have the rights yet.
+        During the outage, a Cassandra server denies a right because it was down when the right was granted.
       do: |
-        Run `nodetool repair --full system_auth` there.
+        Run `nodetool repair --full system_auth` on that server.
   kvs-record-at-risk: |
-    *On Cassandra.* The keyspace `atlasdb_timelock` has fewer replicas than the service's, so the handover record could
-    be lost. Run both the `ALTER KEYSPACE` and the repair in the message: new replicas are empty until then.
+    On Cassandra, runs record their progress in the keyspace `atlasdb_timelock`. That keyspace has fewer replicas than
+    the service's own, so the record could be lost. The message has an `ALTER KEYSPACE` and a repair command. Run both,
+    because new replicas are empty until the repair.
   kvs-standby-away: |
-    *Plan, window, on PostgreSQL.* Too few synchronous standbys are connected, or one does not confirm a commit. After
-    the invalidation, the nodes stay held. Do not fail over: only the primary may have the change.
+    PostgreSQL has too few synchronous standbys connected, or a standby does not confirm a commit. If this happens after
+    the invalidation, the nodes stay held. Do not fail over, because only the primary may have the run's last change.
   kvs-published: |
-    *On PostgreSQL.* A subscriber would receive a table or column that it lacks: the table of handover records or, in a
-    rollback, a column of the timestamp table. It would stop, and its slot would retain all WAL. See [Standbys and
-    subscribers](replication.md#subscribers).
+    The PostgreSQL database is published for logical replication, and a run would send a subscriber something that it
+    lacks. That is the collection's own table, or in a rollback a new column of the timestamp table. The subscriber
+    would stop, and its slot would retain all WAL. See [Subscribers](replication.md#subscribers).
   kvs-identity:
     - cause: |
-        *Plan, window.* The database is not the one seen before: it is another server, a standby, an older copy or
-        another table, and its bound may be too small.
+        The run has reached another database than the one that it saw before. It may be another server, a standby, an
+        older copy or another table, and its bound may be too low.
     - cause: |
-        Cassandra's CQL and Thrift ports belong to different clusters.
+        The CQL port and the Thrift port that the run uses belong to different Cassandra clusters.
       do: |
         Set `port` in `atlasdb_kvs_overrides` to the CQL port of the service's cluster.
     - cause: |
-        PostgreSQL has several timestamp tables.
+        The PostgreSQL database has several timestamp tables, and the run cannot tell which one is the service's.
       do: |
         Run `SHOW search_path;` with the service's login, and set the result as `search_path` in
         `atlasdb_kvs_overrides`.
   kvs-lock-held: |
-    *Prepare, window.* Another session, such as a backup, has locked PostgreSQL's timestamp table or the record.
-    `timelock_ignore_sessions` does not help. The run waits for `timelock_session_wait` before the stop, and for 5 s
-    after it.
+    Another PostgreSQL session, such as a backup, has locked the timestamp table or the collection's own table. Listing
+    the session in `timelock_ignore_sessions` does not help. The run waits for the lock for `timelock_session_wait`
+    before it stops the nodes, and for 5 s afterwards.
   kvs-client-waiting: |
-    A rollback or a task of yours was to open [a closed store](runbook.md#a-closed-store), but a process that started
-    with a file for TimeLock still runs. It would migrate the store while embedded nodes serve. Nothing was changed.
-    *Plan, status:* such a process has written a timestamp above the bound into `_punch`, so the bound must be raised.
+    A process that started with a configuration for TimeLock is still running, and waits because the store is
+    [closed](closed-store.md#a-closed-store). If the store were opened, the process would start on TimeLock while the
+    embedded nodes serve. A run or a task that was to open the store has therefore left it closed.
+
+    The plan and the status report this code if such a process has written a timestamp above the bound into the table
+    `_punch`. After you have stopped the process, run the repair `raise` that the status prints.
   kvs-session-open: |
-    *Prepare, window; on Cassandra also plan.* [Somebody else uses the
-    database](runbook.md#somebody-else-uses-the-database). If that is an AtlasDB client, it can still issue timestamps.
-    Before the invalidation, the service is restored. After it, the nodes stay held.
+    [Somebody else is connected](runbook.md#somebody-else-is-connected) to the service's database. If that is an AtlasDB
+    client, it can still issue timestamps.
+
+    If the run finds the session before the invalidation, it starts the nodes again with their old configuration. If it
+    finds the session later, the nodes stay held.
 
 The fence:
   fence-login: |
-    The login in `atlasdb_kvs_new_login` is the same as the old one, sees different tables, lacks
-    [rights](privileges.md#the-fence), or cannot log in from the controller or a node. Or the old login is already
-    disabled, or the run cannot test it [on Cassandra](inventory.md#postgresql-with-a-fence) to verify the fence.
+    The run cannot [fence](setups/fence.md) the service with the login in `atlasdb_kvs_new_login`. The message names one
+    of these reasons:
+
+    - The new login is the same as the old one.
+    - The new login sees other tables than the old one, or lacks [rights](setups/fence.md#the-logins-on-postgresql).
+    - The new login does not work from the controller or from a node.
+    - The old login is already disabled.
+    - On Cassandra, the run cannot log in with the old login, so it could not verify that the fence works.
   fence-denied: |
-    The collection cannot disable the old login, or enable it again. It uses that login itself, or lacks the rights that
-    the message names.
+    The run cannot disable the service's old database login, or cannot enable it again. Either the run itself uses that
+    login, or its own login lacks the rights that the message names.
   fence-shared: |
-    The fence would lock out another user of the old login: a service, a session in another database, a standby or a
-    subscriber. Or, on Cassandra, the login has rights in other keyspaces.
+    Disabling the service's old database login would also lock out somebody else who uses it. That may be another
+    service, a session in another database, a standby or a subscriber. On Cassandra, the code also appears if the login
+    has rights in other keyspaces.
   fence-changed:
     - cause: |
-        `atlasdb_kvs_new_login` no longer matches the service's finished or unfinished fence, so nodes would get a
-        disabled login.
+        An earlier run gave the service a new database login, but `atlasdb_kvs_new_login` no longer names that login.
+        The nodes would get a login that is disabled.
     - cause: |
-        A node still has the login that the fence has disabled.
+        A node's configuration still has the old login, which the fence has disabled.
       do: |
-        Give it the login that the others have.
+        Give the node the login that the other nodes have.
     - cause: |
-        The fence would disable the login of a node that is on TimeLock already.
+        The fence would disable the login of a node that is already on TimeLock.
       do: |
         Unset `atlasdb_kvs_new_login` for this service.
   fence-unsupported:
     - cause: |
-        This Cassandra has no authentication or no authorizer, so no rights can be revoked.
+        This Cassandra cluster has no authentication or no authorizer, so the run cannot take the old login's rights
+        away.
     - cause: |
-        The service's login is a superuser of Cassandra.
+        The service's login is a superuser of Cassandra, so the run cannot take its rights away.
       do: |
-        Grant that login the rights that the service needs, and then remove `SUPERUSER` with the statement in the
-        message.
+        Grant that login the rights that the service needs. Then remove `SUPERUSER` with the statement in the message.
   fence-open: |
-    *Window.* The old login was disabled, but still has sessions or can log in again. The service was restored.
-    Cassandra may cache rights for longer than the run waits (`permissions_validity_in_ms`, `roles_validity_in_ms`). If
-    a disabled login was granted rights again there, run `ALTER ROLE ... WITH LOGIN = true` first.
+    The run disabled the service's old database login, but the login still has sessions or can connect again. The run
+    has therefore undone its changes.
+
+    On Cassandra, the cause may be a cache that keeps rights for longer than the run waits
+    (`permissions_validity_in_ms`, `roles_validity_in_ms`). If somebody has granted rights to a disabled Cassandra
+    login, run `ALTER ROLE ... WITH LOGIN = true` before you try again.
 
 The bound:
   bound-absent: |
-    *Plan, status.* The timestamp table is missing or empty. Usually the database, keyspace, login, search path or
-    prefix is wrong.
+    The service's timestamp table is missing or empty. Usually the run has the wrong database, keyspace, login, search
+    path or table prefix.
   new-but-not-empty: |
-    `atlasdb_service_is_new` is set, but the store has a bound, rows or a recorded handover. Treated as new, the service
-    would begin again at 1.
+    `atlasdb_service_is_new` is set, but the store has a bound, data, or the record of an earlier migration. If the
+    service were treated as new, its timestamps would begin again at 1.
   bound-ambiguous: |
-    *Plan, status.* The timestamp table has several numbers, or one in the wrong place. AtlasDB would pick one of them.
+    The timestamp table has several numbers, or has a number in the wrong place. AtlasDB would pick one of them, which
+    may be too low.
   bound-renamed: |
-    The timestamp table has neither the column `last_allocated` nor `legacy_last_allocated`. AtlasDB would treat it as
-    empty, and begin again at 10000, or on TimeLock at 1.
+    Somebody renamed the column of the timestamp table: it is neither `last_allocated` nor `legacy_last_allocated`.
+    AtlasDB would treat the table as empty. An embedded service would begin again at timestamp 10000, and one on
+    TimeLock at 1.
   bound-unreadable: |
-    The store is invalidated and has no backup of its bound, so it is unknown how far to fast-forward TimeLock.
+    The store is invalidated, but lacks the copy of the bound that an invalidation normally saves. The run cannot know
+    how far to fast-forward TimeLock.
   bound-manual-backup: |
-    *On Cassandra.* The store is invalidated, and the bound's backup is in column 0x7472, as AtlasDB's manual migration
-    guide instructs. AtlasDB itself reads `oldTs`, so no node starts on TimeLock.
+    Somebody invalidated this Cassandra store by hand, as AtlasDB's manual migration guide describes. That guide saves
+    the bound in the column 0x7472, but AtlasDB looks for it in `oldTs`. No node can start on TimeLock until the number
+    is moved.
   bound-length: |
-    *On Cassandra.* The bound has more than 8 bytes, as AtlasDB 0.32.0 wrote it. Later clients cannot migrate it.
+    The bound in this Cassandra store is longer than 8 bytes. Later AtlasDB clients cannot migrate a bound in that form.
   bound-out-of-range:
     - cause: |
-        *Plan, window.* The bound is negative, not a 64-bit integer, or so large that a fast-forward would break
-        TimeLock for good. Do not replace it with a lower number: only AtlasDB's maintainers can tell whether timestamps
-        were issued from it.
+        The bound is negative, is not a 64-bit integer, or is so large that a fast-forward would break TimeLock for
+        good. Do not replace it with a lower number. Only AtlasDB's maintainers can tell whether timestamps were issued
+        from it.
     - cause: |
-        The number that you have given is out of that range.
+        The number that you gave in `timelock_highest_issued` is negative, is not a 64-bit integer, or is too large for
+        TimeLock.
       do: |
         Correct `timelock_highest_issued`.
   jump-too-large: |
-    *Plan of a repair, or of a rollback with `timelock_lost`.* `timelock_highest_issued` is more than 10^14 above every
-    number that the run has read. [That jump](runbook.md#a-safe-number) would stall AtlasDB's sweep for two days or
-    more.
+    The number in `timelock_highest_issued` is more than 10^14 above every number that the run has read. [Such a
+    jump](repairs.md#a-safe-number) would stall AtlasDB's sweep of old data for two days or more.
   bound-below-record:
     - cause: |
-        *Plan, window, status.* The bound is lower than one that a run has recorded. Embedded nodes would issue the
-        timestamps in between again.
+        The bound is lower than one that an earlier run has recorded. Embedded nodes would issue the timestamps between
+        the two numbers a second time.
     - cause: |
-        No embedded node serves, and the store [may be from a backup](how-it-stays-safe.md#a-restored-store).
+        No embedded node is serving, and the store [may have been restored from a
+        backup](maintainers/gate.md#a-restored-store).
       do: |
-        Start no node. If the database was only moved, with every commit, give that reason in
-        `timelock_accept_identity`. Otherwise run [the repair](runbook.md#somebody-restored-a-backup) `raise`.
+        Start no node. If the database was only moved, and has every commit, say so in `timelock_accept_identity`.
+        Otherwise run [the repair `raise`](repairs.md#somebody-restored-a-backup).
   bound-contradicted: |
-    *Plan, window, status.* The store contains a timestamp above the bound, in AtlasDB's table `_punch` or in
-    Cassandra's column 0x7472. If a node was on TimeLock while the store was active, the number came from TimeLock: see
-    [back to embedded timestamps](runbook.md#back-to-embedded-timestamps). Or [somebody restored a
-    backup](runbook.md#somebody-restored-a-backup). In a task of your own: the bound that it asks for is too low.
+    The store contains a timestamp that is above its bound, so the bound is too low. The timestamp is in AtlasDB's table
+    `_punch`, or on Cassandra in the column 0x7472. The usual causes are these:
+
+    - A node ran on TimeLock while the store was not invalidated. See [Back to embedded
+      timestamps](afterwards.md#back-to-embedded-timestamps).
+    - [Somebody restored a backup](repairs.md#somebody-restored-a-backup).
+    - A task of your own asks for a bound that is too low.
   bound-moved:
     - cause: |
-        *Window.* The bound rose while every node was down, so a client is still running. The service is restored,
-        unless that client may be connected (`second-timestamp-service`).
+        The bound rose while every node was down, so some other client is still running. The run starts the nodes again
+        with their old configuration. If that client may still be connected, the nodes stay held instead
+        (`second-timestamp-service`).
     - cause: |
-        *Window.* The bound fell, so the store was replaced with an older copy.
+        The bound fell during the outage, so the store was replaced with an older copy.
       do: |
-        Start nothing, and see [Somebody restored a backup](runbook.md#somebody-restored-a-backup).
+        Start nothing, and see [Somebody restored a backup](repairs.md#somebody-restored-a-backup).
 
 TimeLock:
   timelock-unreachable:
     - cause: |
-        *Plan, window.* The controller cannot reach a majority of the servers.
+        The controller cannot reach a majority of TimeLock's servers.
     - cause: |
-        The servers are slow.
+        TimeLock's servers answer too slowly.
       do: |
-        Raise `timelock_timeout`: each request gets a sixth of it, and at least 5 s.
+        Raise `timelock_timeout`. Each request gets a sixth of that time, and at least 5 s.
     - cause: |
-        The named nodes [reach no server](inventory.md#what-the-plan-tries-on-each-node).
+        The nodes that the message names [cannot reach any TimeLock
+        server](setups/tls.md#what-the-plan-tries-on-each-node).
       do: |
-        Open the route from those nodes.
+        Open the route from those nodes to TimeLock.
     - cause: |
-        The servers are gone for good.
+        TimeLock's servers are gone for good.
       do: |
-        See [TimeLock is lost](runbook.md#timelock-is-lost).
+        See [TimeLock is lost](repairs.md#timelock-is-lost).
   timelock-no-leader: |
-    *Plan, prepare, window.* A majority of the servers responds, but none is the leader.
+    A majority of TimeLock's servers responds, but none of them is the leader.
   timelock-many-leaders: |
-    *Plan, window.* Two servers are leaders for longer than an election takes. The list names two clusters, or a broken
-    one. Timestamps would be issued twice.
+    Two TimeLock servers both say that they are the leader, for longer than an election takes. They would issue the same
+    timestamps twice. Either your list has servers of two clusters, or the cluster is broken.
   timelock-not-timelock: |
-    The response is not TimeLock's. It may come from a login page, a proxy or another context path.
+    Something other than TimeLock answers at a server's URL. The response may come from a login page or a proxy, or the
+    URL may have the wrong path.
   timelock-clusters-differ: |
-    *Plan, prepare.* The listed servers are not one cluster, or two addresses belong to one server, so a majority cannot
-    be counted.
+    The listed TimeLock servers do not belong to one cluster, or two of the addresses lead to the same server. The run
+    cannot tell whether it reaches a majority.
   timelock-tls:
     - cause: |
-        The controller rejects a certificate, its own is rejected, or a TLS file is missing.
+        TLS between the controller and TimeLock fails. One side rejects the other's certificate, or a certificate file
+        is missing.
     - cause: |
-        A server's certificate has expired.
+        A TimeLock server's certificate has expired.
       do: |
         Give the servers [new certificates](timelock-servers.md#new-certificates).
     - cause: |
-        The message names nodes: [their handshake](inventory.md#what-the-plan-tries-on-each-node) fails at every server.
+        The nodes that the message names [cannot make a TLS connection](setups/tls.md#what-the-plan-tries-on-each-node)
+        to any TimeLock server.
       do: |
-        Correct `timelock_client_ssl`, or the stores that it names.
+        Correct `timelock_client_ssl`, or the trust store and key store that it names.
   timelock-namespace-used: |
-    TimeLock already has this namespace, and no record shows that it belongs to this service. If another service owns
-    it, their timestamps would be mixed. A record that may have come with [a copy](runbook.md#the-store-is-a-copy) shows
-    nothing.
+    TimeLock already has this namespace, and no earlier run shows that it belongs to this service. If another service
+    uses it, the two would share their timestamps. An earlier run does not count if the store may be [a copy of another
+    installation's](repairs.md#the-store-is-a-copy).
   timelock-behind-backup: |
-    *Plan, prepare, status.* The store is invalidated, but TimeLock lacks the namespace or would issue old timestamps.
-    If TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost). If somebody invalidated the store
-    by hand, and no node is configured for TimeLock, `repair.yml` finishes the migration.
+    The store is invalidated, so the service must use TimeLock. But TimeLock lacks the service's namespace, or would
+    issue timestamps below the service's old bound.
+
+    If TimeLock's data is gone for good, see [TimeLock is lost](repairs.md#timelock-is-lost). If somebody invalidated
+    the store by hand and no node is configured for TimeLock yet, the playbook `repair` finishes the migration.
   timelock-too-old: |
-    TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the check relies on
-    `timelock_server_version`. Without that variable, it detects only servers before 0.211.2.
+    TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the plan relies on
+    `timelock_server_version`. Without that variable, it can only detect servers before 0.211.2.
 
-    A newer client also needs a newer TimeLock. A plain version is the AtlasDB tag that the servers were built from, as
-    in the name of their `atlasdb-client` jar. Palantir's own packages are numbered differently, and take a prefix:
+    A newer AtlasDB client also needs a newer TimeLock, as the table shows. A plain number is the version of AtlasDB
+    from which the servers were built, as in the name of their `atlasdb-client` jar. Palantir's own packages are
+    numbered differently, and have the prefix `palantir-`.
 
-    | client | refused below | warning below |
+    | the service's client | the plan refuses a TimeLock below | the plan warns below |
     |---|---|---|
     | any | `0.643.0`, `palantir-0.438.1` | `palantir-0.1161.0`: not known to be safe |
     | from 0.737.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0` |
-    | from 0.754.0 | the same | `0.677.0`, `palantir-0.1295.0` |
-    | from 0.1140.0 | the same | `0.677.0`, `palantir-0.1606.0` |
+    | from 0.754.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0`, `palantir-0.1295.0` |
+    | from 0.1140.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0`, `palantir-0.1606.0` |
   timelock-client-limit: |
-    *Prepare.* TimeLock does not create the namespace. Its client limit is reached, or new clients are disabled.
+    TimeLock refuses to create the service's namespace. It has reached its limit of clients, or new clients are
+    disabled.
   timelock-stuck: |
-    *Plan, prepare, window.* The namespace exists but returns no timestamp, so the service would not start.
+    The service's namespace exists on TimeLock but returns no timestamp, so the service would not start.
   timelock-behind: |
-    *Window.* TimeLock was fast-forwarded, but its next timestamp is not above the bound.
+    The run fast-forwarded TimeLock, but TimeLock's next timestamp is still not above the service's bound.
   timelock-not-quiet:
     - cause: |
-        *Window of a rollback or rename.* Every node is stopped, but a client outside the inventory still takes
-        timestamps.
+        A rollback or a rename has stopped every node, but some client outside the inventory still takes timestamps from
+        the service's namespace.
     - cause: |
-        TimeLock's leader has changed during that check.
+        TimeLock's leader changed while the run was checking that nobody uses the namespace, so the check proved
+        nothing.
       do: |
-        Nothing needs fixing: type the printed command.
+        Nothing needs fixing. Run the printed command.
     - cause: |
-        Nodes already serve with embedded timestamps, and TimeLock has reached their bound.
+        The nodes already serve with embedded timestamps again, but another client still uses the namespace, whose
+        counter has reached the nodes' bound.
       do: |
         Stop every node first, and then that client.
     - cause: |
-        *In a task of your own.* The service whose bound it would make live is still running.
+        A task of your own would make a service's bound usable again, but that service is still running on TimeLock.
       do: |
         Check that the task names the right service, and stop its clients.
   timelock-went-backwards: |
-    *Prepare, window, `timelock_servers.yml`.* TimeLock issued a timestamp that is not above an earlier one. A server
-    may have lost its data.
+    TimeLock issued a timestamp that is not above an earlier one. One of its servers may have lost its data.
 
 TimeLock's servers:
   server-cluster-split: |
-    `--limit` leaves out servers of the cluster.
+    You ran the playbook `timelock_servers` with a `--limit` that leaves out some servers of the cluster.
   server-config-invalid: |
-    TimeLock would not start with these variables, or would skip a check. Causes are fewer than three members, a
-    duplicate member, nested directories, a `timelock_context_path`, or a name that a unit or class path would misread.
+    With these variables, TimeLock would not start, or would skip one of its own checks. The message names one of these
+    causes:
+
+    - The cluster has fewer than three members, or lists a member twice.
+    - One data directory is inside the other.
+    - `timelock_context_path` is set.
+    - A name has characters that a systemd unit or a class path would misread.
   server-tls-missing: |
-    The cluster has several servers but no key store. TimeLock's servers talk to each other only over TLS.
+    The cluster has several servers, but no key store is set. TimeLock's servers talk to each other only over TLS.
   server-java-missing: |
-    A server has no working Java, or one that cannot run the package.
+    A TimeLock server has no working Java, or its Java cannot run this version of TimeLock.
   server-package: |
-    The package or its checksum is not set, or the package cannot be fetched, or it does not match its checksum or
-    version.
+    The role cannot install TimeLock's package. The package or its checksum is not set, the package cannot be fetched,
+    or it does not match its checksum or version.
   server-downgrade: |
-    This version cannot read all the data that the newer one wrote, and would issue timestamps again.
+    `timelock_server_version` is older than the version that the servers run. The older version cannot read all the data
+    that the newer one wrote, and would issue timestamps a second time.
   server-data-lost: |
-    A server's data is missing, usually because a volume is not mounted. Started as new, the server would vote without
-    its earlier Paxos promises. If the data is gone for good, see [A server has lost its
-    disk](timelock-servers.md#a-server-has-lost-its-disk).
+    A TimeLock server's data is missing, usually because a volume is not mounted. If it started without its data, the
+    server would have forgotten what it agreed with the other servers. If the data is gone for good, see [A server has
+    lost its disk](timelock-servers.md#a-server-has-lost-its-disk).
   server-data-unknown: |
-    The host has the data or the open port of a TimeLock that this role did not bootstrap. A new server at that address
-    would lack the old one's Paxos promises.
+    The host has the data or the open port of a TimeLock that this collection did not set up. A new server at that
+    address would not know what the old one agreed with its cluster.
   server-data-precreated: |
-    A server has never started, but its data directory already exists.
+    A TimeLock server has never started, but its data directory already exists.
   server-members-changed: |
-    The group's members, or their addresses or ports, have changed since the bootstrap.
+    The hosts in the group `timelock_servers`, or their addresses or ports, have changed since the cluster was created.
   server-clusters-differ: |
-    Two servers of the group belong to different clusters.
+    Two hosts in the group `timelock_servers` belong to different TimeLock clusters.
   server-quorum: |
-    *In the rolling restart.* Another server does not respond, so this one is not stopped.
+    The run was about to restart one TimeLock server, but another server does not respond. The run has left the first
+    server running.
   server-not-serving: |
-    *In the rolling restart, and at the end.* A server was started but does not respond as TimeLock. No other server is
-    touched. See `journalctl -u timelock`, and `var/log` in its root directory.
+    A TimeLock server was started, but does not respond as TimeLock. The run touches no further server. The server's log
+    is in `journalctl -u timelock`, and in `var/log` of its root directory.
   server-bootstrap-unfinished: |
-    *After another failure.* The run ended before every server of a new cluster was restarted with `is-new-service` off.
-    Until then, such a server does not come back by itself after a crash or a reboot.
+    Another failure ended the run before a new TimeLock cluster was complete. Some servers still have the setting
+    `is-new-service`, with which they do not come back by themselves after a crash or a reboot.
 
 The nodes and their proofs:
   node-unreachable: |
-    Ansible could not probe a node or a TimeLock server, or `kubectl` could not read a workload.
-    `No start of json char found` means that Python is broken. Ansible also skips a host that failed in an earlier play.
-    Continue without a node only if it is certain to [stay down](runbook.md#a-node-is-gone-for-good).
+    Ansible could not run its checks on a node or a TimeLock server, or `kubectl` could not read a workload. If the
+    message says `No start of json char found`, the host's Python is broken. Ansible also skips a host that has failed
+    in an earlier play.
+
+    Continue without a node only if it is certain to [stay down](lost-node.md#a-node-is-gone-for-good).
   node-unhealthy-before:
     - cause: |
-        A node is down, starting or unhealthy before its migration, so the run could not prove later that it has
-        stopped. A rollback, a rename and a resumed run accept a node that is down.
+        A node is down, starting or unhealthy before its migration. The run must see the node running now, to prove
+        later that it has stopped. A rollback, a rename and a resumed run accept a node that is down.
     - cause: |
-        The node has its old configuration, and the store is invalidated, so it cannot become healthy.
+        The node cannot become healthy, because it has its old configuration and the store is invalidated.
       do: |
-        Stop it, and run `migrate.yml`.
+        Stop the node, and run the playbook `migrate`.
     - cause: |
-        The node is [broken for good](runbook.md#a-node-is-gone-for-good).
+        The node is [broken for good](lost-node.md#a-node-is-gone-for-good).
       do: |
-        Name it in `timelock_confirmed_down`. The migration then leaves it held.
+        Make sure that it stays down, and name it in `timelock_confirmed_down`. The migration then leaves it held.
   node-would-not-start: |
-    A node serves, but lacks [something that its next start needs](procedures.md#what-a-start-needs). Do not restart it
-    before you have fixed that. `atlasdb_kvs_overrides` does not help, because it changes only the collection's login.
+    A node is serving, but would not start again after a stop. It lacks [something that a start
+    needs](maintainers/node-checks.md#what-a-start-needs), such as a database password that still works.
+    `atlasdb_kvs_overrides` does not help, because it changes only the login of the collection, and not that of the
+    node.
   node-lost: |
-    *Prepare, window, end of a run.* A node stopped responding or missed a step, and may still issue timestamps. Before
-    the invalidation, the other nodes are restored. After it, they continue if the node was proved stopped. If it is
-    gone for good, see [the runbook](runbook.md#a-node-is-gone-for-good).
+    During the run, a node stopped responding to Ansible or missed a step. It may still be issuing timestamps. If the
+    node is gone for good, see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
+
+    If this happens before the invalidation, the run starts the other nodes again with their old configuration. If it
+    happens later, the other nodes continue to TimeLock, provided that the run has proved the lost node to be stopped.
   node-still-running: |
-    *Window.* A process of the service survived the stop, and can issue timestamps from memory. It got a SIGTERM after
-    half of `atlasdb_stop_timeout`, and is killed only with `atlasdb_stop_kill: true`. The run waits up to one more
-    minute, and restarts the node if the process ends.
+    A process of the service survived the stop, and can still issue timestamps from memory. The run sent it a SIGTERM
+    after half of `atlasdb_stop_timeout`. It kills a process only if you set `atlasdb_stop_kill: true`.
+
+    The run waits up to one more minute. If the process ends in that time, the run starts the node again.
   node-unhealthy: |
-    *After the invalidation, or during a restore.* A node does not serve after its start, or stopped serving before the
-    run ended. No data is at risk. Never restore its old configuration by hand: with an invalidated store, the node
-    fails or hangs.
+    A node does not serve after the run started it, or it stopped serving before the run ended. No data is at risk.
+
+    Do not give the node its old configuration by hand. If the store is invalidated, the node would fail or hang with
+    it.
   node-not-on-timelock: |
-    *After the invalidation.* A node runs, but has no connection to TimeLock or takes no timestamps from it.
+    After the invalidation, a node is running but does not use TimeLock. It has no connection to TimeLock, or takes no
+    timestamps from it.
   port-still-open: |
-    *Window.* The service's process is gone, but its port is still open. The listener is a second process of the
-    service, or would keep the node from starting.
+    The run has stopped the service's process, but something still listens on the service's port. It is either a second
+    process of the service, or another program that would keep the node from starting.
   probe-blind:
     - cause: |
-        *Plan, window.* A probe does not detect the running node, so it could not prove a stop. Here, the service
-        manager shows no process, or has no such unit, container or script.
+        The service manager shows no process for the node, or has no such unit, container or script. The run must detect
+        the node while it runs, to prove later that it has stopped.
     - cause: |
-        An option has a NUL character, open quotes or an invalid name, or is not set.
+        A variable for the service manager is not set, or has a NUL character, an unclosed quote or an invalid name.
       do: |
         Correct the variable that the message names.
     - cause: |
-        A program is missing: the start or stop command, or the service manager's client.
+        The start command, the stop command, or the service manager's own program is missing on the node.
       do: |
         Correct that command, `atlasdb_service_manager` or `atlasdb_manager_command`.
     - cause: |
-        Such a program or script is not executable.
+        A program or script that starts or stops the service is not executable.
       do: |
         Make it executable for Ansible's user.
     - cause: |
-        The service manager's client fails, or does not answer.
+        The service manager's own program, such as `systemctl`, fails or does not answer.
       do: |
         Fix the error that it reports on the node.
     - cause: |
-        Ansible's user may not read the processes, the sockets or the pid file.
+        Ansible's user may not read the node's processes, its sockets or its pid file.
       do: |
-        Run the tasks with `ansible_become`, as root.
+        Run the tasks as root, with `ansible_become`.
     - cause: |
-        The pid file names a [foreign process](procedures.md#hold-and-stop-the-nodes), such as a supervisor, or has a
-        pid from inside a container.
+        The pid file names [a process that is not the service's](procedures.md#hold-and-stop-the-nodes), such as a
+        supervisor, or has a pid from inside a container.
       do: |
-        Set `atlasdb_pid_file` to the service's own, or `atlasdb_service_manager` to `supervisord`, `docker` or
-        `podman`.
+        Set `atlasdb_pid_file` to the service's own pid file. Or set `atlasdb_service_manager` to `supervisord`,
+        `docker` or `podman`.
     - cause: |
-        The node runs, but does not listen on a port of `atlasdb_service_ports`.
+        The node is running, but does not listen on one of the ports in `atlasdb_service_ports`.
       do: |
         Correct that variable, or leave it out.
     - cause: |
-        The node could not be started again: systemd-run has created its unit, the unit is masked, or the container has
-        `--rm`.
+        The node could not be started again after a stop. Its unit was created by `systemd-run` or is masked, or its
+        container was created with `--rm`.
       do: |
         Give the service a unit file of its own, unmask the unit, or create the container without `--rm`.
     - cause: |
-        systemd-logind would end the service when Ansible logs out.
+        systemd-logind would end the service when Ansible logs out of the node.
       do: |
         Let Ansible become root, or run `loginctl enable-linger USER` on the node.
     - cause: |
-        The store shows no session of the node, because the run looks at another database.
+        The store shows no session of the node, because the run is connected to another database than the node.
       do: |
         Correct `atlasdb_kvs_overrides`.
     - cause: |
-        A pooler, address translation in front of Cassandra, or `idle_session_timeout` hides the node's sessions.
+        The node's database sessions are hidden by a connection pooler, by address translation in front of Cassandra, or
+        by `idle_session_timeout`.
       do: |
-        Follow the message, and see [poolers](inventory.md#postgresql-behind-a-pooler) or
-        [Cassandra](inventory.md#cassandra).
+        Follow the message, and see [poolers](setups/pooler.md) or [Cassandra](setups/cassandra.md).
     - cause: |
-        An entry of `timelock_ignore_sessions` matches the nodes' sessions. `timelock_accept_unproven` overrides that
-        only for a service that is already on TimeLock.
+        An entry of `timelock_ignore_sessions` matches the nodes' own sessions. `timelock_accept_unproven` overrides
+        this refusal only for a service that is already on TimeLock.
       do: |
         Remove that entry.
     - cause: |
-        The running service does not write to this store. Clients since 0.158.6 write a timestamp every minute, so the
-        store is a copy or an abandoned table.
+        The running service does not write to this store, so the store is a copy or an abandoned table. Since AtlasDB
+        0.158.6, a client writes a timestamp to its store every minute.
       do: |
-        Find the service's database and table, and set them in `atlasdb_kvs_overrides`.
+        Find the service's real database and table, and set them in `atlasdb_kvs_overrides`.
     - cause: |
-        *On Kubernetes.* There is no such workload or container, or several containers mount the file.
+        Kubernetes has no such workload or container, or several containers mount the configuration file.
       do: |
         Correct `atlasdb_service_unit`, the namespace or the context, or set `atlasdb_kubernetes_container`.
   proof-missing:
     - cause: |
-        *Window.* A proof that a step needs is missing, or a node has no permit for its file.
+        During the outage, a step lacks the result of a check that must come before it, such as that a node has stopped.
     - cause: |
-        *Window.* A proof is too old.
+        During the outage, the proof that the nodes are down has become too old.
       do: |
-        Type the printed command. If it happens again, migrate fewer services at once (`timelock_waves`), or raise
+        Run the printed command. If it happens again, migrate fewer services at once (`timelock_waves`), or raise
         `timelock_max_proof_age`.
     - cause: |
-        *Plan.* A node is down, and no run has seen both its process and its sessions.
+        A node is down, and no run has ever seen its process and its database sessions. The plan therefore cannot be
+        sure that it would notice the node running.
       do: |
-        Start it, or see [A node is gone for good](runbook.md#a-node-is-gone-for-good).
+        Start the node, or see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
     - cause: |
-        *Plan.* A rehearsal's fence would hide an unknown client. No waiver lifts that.
+        You asked for a rehearsal with a fence, but an unknown client has raised the bound during an unfinished run. The
+        fence would hide that client. `timelock_accept_unproven` does not override this.
       do: |
         Abort the unfinished run first.
     - cause: |
-        *Plan.* A pod's end was not reported, in this run or an earlier one.
+        Kubernetes has not reported that a pod has ended, in this run or in an earlier one.
       do: |
-        See [If something interferes](kubernetes.md#if-something-interferes).
+        See [If something interferes](kubernetes-run.md#if-something-interferes).
     - cause: |
-        *Plan.* The store's clients cannot all be seen.
+        The run cannot see all clients of the store.
       do: |
-        Let the run check the hosts of [Cassandra](inventory.md#cassandra) (also [for a
-        workload](kubernetes.md#cassandra)) or of the [pooler](inventory.md#postgresql-behind-a-pooler), or use a fence.
+        Let the run check the hosts of [Cassandra](setups/cassandra.md) (also [for a workload](kubernetes.md#cassandra))
+        or of the [pooler](setups/pooler.md). Or use [a fence](setups/fence.md).
     - cause: |
-        *Plan.* A node's connections cannot be told from others. It shares its address with another service's node,
-        another process or an entry of `timelock_kvs_known_clients`.
+        The run cannot tell a node's database connections from those of others. The node shares its address with a node
+        of another service, with another process, or with an entry of `timelock_kvs_known_clients`.
       do: |
-        If `--limit` leaves out a service of the same Cassandra, [plan all services](inventory.md#hundreds-of-services)
-        first. Otherwise follow the message.
+        If `--limit` leaves out a service on the same Cassandra, [plan all services](setups/large-fleet.md) first.
+        Otherwise follow the message.
   hook-failed: |
-    A hook failed. *Before the stop*, the service is restored. *After a start*, the node serves but may be missing from
-    its load balancer, for example. The other nodes are still started.
+    One of your [hooks](setups/hooks.md) failed. If it was the hook before the stop, the run has undone its changes.
+
+    If it was the hook after a start, the node is serving, but may for example be missing from its load balancer. The
+    run still starts the other nodes.
 
 Workloads on Kubernetes:
   workload-denied:
     - cause: |
-        The login lacks the right that the message names, or is not logged in.
+        `kubectl` is not logged in to the cluster, or its login lacks the right that the message names.
     - cause: |
-        A [dry run](kubernetes.md#dry-runs-before-the-stop) shows that a quota or an admission rule rejects one of the
-        run's writes or the next pod.
+        A [dry run](kubernetes-run.md#dry-runs-before-the-stop) shows that a quota or an admission rule would reject one
+        of the run's changes, or the workload's next pod.
       do: |
         Ask the cluster's administrator to raise the quota, or for an exception to that rule.
   workload-managed: |
-    An operator that owns the workload or its configuration would undo the hold, or Argo CD, Flux, KEDA, External
-    Secrets or Config Sync would. Name an owner as `KIND/NAME` or `KIND`.
+    Another tool manages the workload or its configuration, and would undo the run's changes. That may be Argo CD, Flux,
+    KEDA, External Secrets, Config Sync, or an operator that owns the workload. An operator is named as `KIND/NAME` or
+    `KIND`.
   workload-rollout: |
-    Not all pods have the latest template, a pod is being deleted, or the rollout has a partition, or is paused
-    while all pods serve.
-  workload-unsupported: |
-    The workload or the procedure is [not supported on Kubernetes](kubernetes.md#limits).
-  config-shared: |
-    The same file is mounted by a workload outside the service, an unsuspended Job or CronJob, or another pod. That
-    could be a client that no run stops, and the hold would affect it too. See [which shapes
-    migrate](kubernetes.md#which-shapes-migrate).
+    The workload is in the middle of a rollout. The message names one of these signs:
 
-The client's own migration, rehearsal, rollback and rename:
+    - Not all pods have the latest template.
+    - A pod is being deleted.
+    - The rollout has a partition.
+    - The rollout is paused, although all pods serve.
+  workload-unsupported: |
+    This kind of workload, or this kind of run, is [not supported on Kubernetes](kubernetes.md#limits).
+  config-shared: |
+    Something outside the service mounts the same configuration file: another workload, another pod, or a Job or CronJob
+    that is not suspended. It could be an AtlasDB client that the run would not stop. Holding the service would also
+    break its copy of the file. See [which workloads can migrate](kubernetes.md#which-shapes-migrate).
+
+Automated migrations, rehearsals, repairs, rollbacks and renames:
   migration-unsuitable: |
-    `timelock_migration` is `automated`, but on a relational store a client before AtlasDB 0.253.2 only logs a line, and
-    TimeLock would begin at 1. Or the variable is neither `manual` nor `automated`.
+    `timelock_migration` is `automated`, but the service's AtlasDB client cannot migrate itself. On PostgreSQL, a client
+    before 0.253.2 only logs a line, and TimeLock would then begin at timestamp 1. The code also appears if the variable
+    is neither `manual` nor `automated`.
   migration-not-done: |
-    *After the first node's start*, with `timelock_migration: automated`. The node left its store active, or its log
-    (`timelock_client_log`) shows no migration from the final bound. No timestamp went backwards, because TimeLock was
-    already above the bound. The other nodes stay held.
+    With `timelock_migration: automated`, the first node should have migrated the store when it started. But the store
+    is not invalidated, or the node's log (`timelock_client_log`) shows no migration from the final bound.
+
+    No timestamp went back, because the run had already fast-forwarded TimeLock. The other nodes stay held.
   rehearsal-needs-outage: |
-    `timelock_rehearse_rolling` restarts one node at a time, which needs a leader block whose `quorumSize` is below the
-    number of nodes. Closing the store needs all nodes down.
+    You asked for a rolling rehearsal, but this service cannot stay up while one node is down. For that, `quorumSize` in
+    its leader block must be below the number of nodes. A rolling rehearsal is also refused together with
+    `timelock_rehearse_closes_store`, which needs all nodes down.
   repair-unsuitable: |
-    `timelock_repair_action` names [a repair](runbook.md#repairs) that does not fit the service's files and store.
+    `timelock_repair_action` names [a repair](repairs.md#repairs) that does not fit the state of the service's files and
+    store.
   reverse-not-migrated:
     - cause: |
-        *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock.
+        You asked for a rollback, but the service is still embedded. Its store is not invalidated, and no node is on
+        TimeLock.
     - cause: |
-        The same, and a dead migration still holds the nodes.
+        You asked for a rollback, but a migration that died before the invalidation still holds the nodes.
       do: |
-        Run `abort.yml`, which restores them.
+        Run the playbook `abort`, which starts the nodes with their old configuration.
     - cause: |
-        A restore is refused, because a node may have been on TimeLock.
+        The run refuses to start the nodes with their old configuration, because one of them may already have been on
+        TimeLock.
       do: |
         Finish the migration. You can roll it back afterwards.
   reverse-multi-node:
     - cause: |
-        *Plan.* The client is 0.910.0 or later, and does not start with a leader block of several nodes.
+        The service uses AtlasDB 0.910.0 or later, which does not start with a leader block of several nodes.
     - cause: |
-        *Plan, window.* A rollback or a restore would start embedded nodes that have several elections. It is refused,
-        or leaves some of them held.
+        The run would start embedded nodes that do not elect one common leader, so that several would issue timestamps.
+        The run is refused, or leaves some of those nodes held.
       do: |
         Keep one node, or one replica. Stop the others for good, and see [Several
-        elections](runbook.md#several-elections).
+        elections](leader-blocks.md#several-elections).
   reverse-unfinished: |
-    *Plan of `migrate.yml`, status.* A rollback is unfinished. Do not start a node by hand: TimeLock may have issued
-    more timestamps since, and `reverse.yml` first raises the bound above them.
+    A rollback of this service is unfinished. Do not start a node by hand. TimeLock may have issued more timestamps in
+    the meantime, and the rollback must first raise the bound above them.
   reverse-timelock-lost:
     - cause: |
-        *Plan and window of `reverse.yml`.* TimeLock lacks the namespace or returns old timestamps, so the service's
-        highest timestamp is unknown.
+        A rollback needs the service's highest timestamp, but TimeLock lacks the namespace or returns timestamps that
+        are too low.
     - cause: |
-        With `timelock_lost`: `timelock_highest_issued` is missing or too small.
+        You have set `timelock_lost`, but `timelock_highest_issued` is missing or too low.
       do: |
-        Set it to a number that no timestamp exceeds: see [TimeLock is lost](runbook.md#timelock-is-lost).
+        Set it to a number that no timestamp of the service exceeds. See [TimeLock is
+        lost](repairs.md#timelock-is-lost).
     - cause: |
-        With `timelock_lost`: TimeLock responds after all.
+        You have set `timelock_lost`, but TimeLock responds after all.
       do: |
         Leave out `timelock_lost`. If TimeLock has lost data, fast-forward it first.
   rename-unclear: |
-    *Plan of `rename_namespace.yml`.* The playbook renames one service's namespace at a time.
+    The playbook `rename_namespace` needs exactly one service, and that service's new namespace.
   rename-not-migrated:
     - cause: |
-        *Plan of `rename_namespace.yml` and `server_list.yml`.* The service is not fully on TimeLock. Before a
-        migration, you can change the namespace in the configuration.
+        The playbooks `rename_namespace` and `server_list` work only on a service that is fully on TimeLock, and this
+        one is not. Before a migration, you can change the namespace in the configuration file.
     - cause: |
         The service has an unfinished run of another playbook.
       do: |
         Finish that run first, or abort it.
   rename-unfinished: |
-    *Plan of every playbook that changes services, status.* A rename is unfinished, and nodes may already serve with the
-    new namespace. If TimeLock was lost meanwhile, see [another namespace](runbook.md#another-namespace-on-timelock).
+    A rename of this service is unfinished, and some nodes may already serve with the new namespace. If TimeLock was
+    lost in the meantime, see [Another namespace on TimeLock](rename.md#another-namespace-on-timelock).
 
 The run and its lock:
   window-too-long: |
-    *Window.* The outage exceeded `timelock_window_limit` before the invalidation, and the service was restored. Usually
-    nodes stop slowly or sessions linger. Migrating fewer services at once (`timelock_waves`) also helps.
+    The service was down for longer than `timelock_window_limit` before the run reached the invalidation. The run has
+    started the nodes again with their old configuration.
+
+    Usually the nodes stop slowly, or their database sessions linger. Migrating fewer services at once
+    (`timelock_waves`) also helps.
   hook-missing: |
-    The unfinished run had a [hook](inventory.md#hooks) or `timelock_cleanup_tasks`, but `resume` or `abort` has none.
-    Or the hook would now fail, for example on a missing variable. Nodes could stay out of their load balancer.
-    The status also shows this code if the next run needs such a file, and this controller lacks it.
+    The unfinished run had a [hook](setups/hooks.md) or `timelock_cleanup_tasks`, but this `resume` or `abort` cannot
+    run those tasks. They are not set, or they would now fail, for example on a missing variable. Without them, nodes
+    could stay out of their load balancer.
+
+    The status shows this code if the next run needs such a task file, and this controller does not have the file.
   plan-stale:
     - cause: |
-        *Plan, prepare.* Something other than the bound has changed since the plan, or a
-        [workflow](execution-environment.md#a-workflow-for-a-large-fleet) job does not match its plan.
+        The service has changed since the plan was made; a bound that has risen does not count. Or a job of [an AWX
+        workflow](execution-environment.md#a-workflow-for-a-large-fleet) does not match its plan.
     - cause: |
-        The plan file has no plan, or more than 64 MiB.
+        The file in `timelock_plan_file` contains no plan, or is larger than 64 MiB.
       do: |
         Correct `timelock_plan_file`, or make smaller plans with `--limit`.
     - cause: |
@@ -817,15 +922,15 @@ The run and its lock:
       do: |
         Run them separately.
     - cause: |
-        `--start-at-task` skips a playbook's beginning.
+        `--start-at-task` has skipped the beginning of the playbook.
       do: |
-        Run the playbook without it.
+        Run the playbook without that option.
     - cause: |
-        *At any step.* A workload or its cluster was replaced.
+        A Kubernetes workload or its cluster was replaced during the run.
       do: |
-        Follow the message, and see [A run keeps its cluster](kubernetes.md#a-run-keeps-its-cluster).
+        Follow the message, and see [A run keeps its cluster](kubernetes-run.md#a-run-keeps-its-cluster).
   operator-locked: |
-    *Plan, prepare.* Another run has locked the service or TimeLock's servers, or one of its commands is still running
-    on the node. With `timelock_release_lock`: the named run is alive, or does not own the lock.
+    Another run has locked the service or TimeLock's servers, or a command of another run is still running on a node. If
+    you have set `timelock_release_lock`, the run that you named is still alive, or is not the one that has the lock.
   operator-lock-lost: |
-    *At any time.* Another run has taken over this service's lock, so this run does nothing more.
+    Somebody started another run and took over this service's lock. This run makes no further change to the service.

@@ -241,5 +241,5 @@ def test_the_documentation_of_each_refusal_names_the_pair_that_gets_it():
     words = {drawn.RENAME: "rename_namespace.yml", CASSANDRA: "Cassandra"}
     page = (playbooks.ROOT / "docs/refusals.md").read_text()
     for pair, code in drawn.REFUSED.items():
-        rows = [line for line in page.splitlines() if f"`{code}` |" in line]
-        assert any(all(words[value] in row for _option, value in pair) for row in rows), rows
+        causes = page.partition(f"### `{code}`")[2].partition("\n#")[0].split("\n\n")
+        assert any(all(words[value] in cause for _option, value in pair) for cause in causes), causes

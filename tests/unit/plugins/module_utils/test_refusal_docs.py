@@ -19,7 +19,7 @@ TABLE = ROOT / "plugins/module_utils/refusal.py"
 def test_every_code_that_a_plugin_names_is_explained_once_and_no_other():
     raised = {text for path in PLUGINS if path != TABLE for text in find_texts(path) if text in CODES}
     page = (ROOT / "docs/refusals.md").read_text(encoding="utf-8")
-    assert sorted(re.findall(r'^(?:### `|\| <a id=")([a-z-]+)', page, re.MULTILINE)) == sorted(raised)
+    assert sorted(re.findall(r"^### `([a-z-]+)`$", page, re.MULTILINE)) == sorted(raised)
 
 
 def test_a_code_with_several_causes_has_another_remedy_for_each():
