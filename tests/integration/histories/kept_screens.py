@@ -109,6 +109,13 @@ def make_screen(name):
         return "\n".join([f"$ {command_line.build_playbook_command(read_command(command))}", *lines, ""])
 
 
+def make_status_document(name):
+    """Return the JSON of the status with which the screen of this ``name`` ends."""
+    with simulating(), _as_on_a_controller():
+        Simulation(History(())).replay(SCREENS[name])
+        return fleet.run_document(CLOCK.run.hostvars["localhost"]["timelock_plan"], "status")
+
+
 def cut_examples(page):
     """Return the text of a ``page``, with each example as its kept screen has it."""
 

@@ -39,7 +39,7 @@ def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells_and_h
 def _explained(heading):
     """The keys that the page on the format explains under a heading."""
     (_before, part) = PAGE.read_text(encoding="utf-8").split(f"### {heading}\n")
-    return set(re.findall(r"^\| `([a-z_]+)` \|", part, re.MULTILINE))
+    return set(re.findall(r"^\| `([a-z_]+)` \|", part.partition("\n## ")[0], re.MULTILINE))
 
 
 def test_a_run_without_a_journal_has_a_report(tmp_path):
