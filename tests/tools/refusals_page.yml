@@ -30,7 +30,8 @@ The inventory and the controller:
     - cause: |
         All embedded nodes of the inventory are running, but they are too few to elect a leader.
       do: |
-        Follow the steps in the message, and see [Change the leader blocks](leader-blocks.md#change-the-leader-blocks).
+        Bring the missing nodes back, and add them to the group. If they are gone for good, see
+        [Change the leader blocks](leader-blocks.md#change-the-leader-blocks).
   inventory-node-shared: |
     Two nodes on one host share something that a run changes: a configuration file, a unit, a pid file, a command, or a
     block of a runtime file. Migrating one node would affect the other. See [two services on one
