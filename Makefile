@@ -9,7 +9,7 @@ ENTER := source tests/tools/environment.sh
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
 	@echo
-	@echo "Each bench target also rewrites its section of docs/benchmarks.md, unless you give it ONLY."
+	@echo "A full run of a bench target also rewrites its section of docs/benchmarks.md."
 
 setup: ## set up an environment in which the playbooks run from this checkout
 	@$(ENTER) demo && python tests/tools/setup_checkout.py

@@ -41,8 +41,8 @@ A rollback has the longer outage because it must prove that nobody uses TimeLock
 its clients are. So after the last node has stopped, the run [watches the namespace](procedures.md#the-rollback) for
 15 s, or for 70 s if the store may not show every client.
 
-During that wait, the run checks the store's sessions and writes the nodes' configuration. It sets the new bound and
-starts the nodes only afterwards.
+While it watches the namespace, a rollback checks the store's sessions and writes the nodes' configuration. It sets the
+new bound and starts the nodes only afterwards.
 
 - Machine: {machine}.
 - Load of the machine: {load}.
