@@ -219,7 +219,7 @@ def _list_electorates(candidates: Sequence[_Candidate]) -> dict[_Electorate, _Ca
 
     Candidates with the same list need no comparison: the client insists that a quorum is a majority of its list, and
     two majorities meet. Lists that differ only in which process they name twice count as the same too, so two leaders
-    between those go unnoticed. The safety page names that limit.
+    between those go unnoticed. docs/maintainers/gate.md names that limit.
     """
     # A place is a host and port. This tells which node answers at each.
     nodes_by_place = {_locate(candidate, candidate.block.local_server): candidate.name for candidate in candidates}

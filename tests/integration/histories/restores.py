@@ -93,7 +93,7 @@ def get_highest_punch(world: World) -> int:
 def can_be_seen(world: World, backups: Mapping[str, World]) -> bool:
     """Return whether anything shows that the ``world`` has been restored from these ``backups``.
 
-    This is the rule of "A restored backup" in docs/how-it-stays-safe.md. It asks the world, and not the product.
+    This is the rule of "A restored backup" in docs/limits.md. It asks the world, and not the product.
     """
     if get_highest_punch(world) > get_counter(world):
         return True
