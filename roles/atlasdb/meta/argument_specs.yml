@@ -154,7 +154,8 @@ argument_specs:
         type: str
         default: ""
         version_added: 0.4.0
-        description: The workload's namespace. By default it is that of the context.
+        description: The Kubernetes namespace of the workload. By default it is the default namespace of the C(kubectl)
+          context.
       atlasdb_kubernetes_container:
         type: str
         default: ""
@@ -204,8 +205,9 @@ argument_specs:
       atlasdb_manager_user:
         type: str
         default: ""
-        description: The user who owns the systemd user unit or the rootless container, or who may control supervisord.
-          Empty for the system's manager.
+        description: The user under whose account the service manager runs. Set it for a systemd user unit, for a
+          rootless container, or for a supervisord that only one user may control. Leave it empty for the system's own
+          manager.
       atlasdb_manager_command:
         type: str
         default: ""
@@ -249,8 +251,10 @@ argument_specs:
         type: str
         default: ""
         version_added: 0.5.0
-        description: A PEM file on the node, with the authority of the certificate of O(atlasdb_health_url). Without it
-          the certificate is not verified. With it the host name is verified too, except for a loopback address.
+        description:
+          - A PEM file on the node, with the certificate authority that issued the certificate of O(atlasdb_health_url).
+            Without this file, the run does not verify that certificate.
+          - With this file, the run also verifies the host name, unless the URL has a loopback address.
       atlasdb_health_timeout:
         type: float
         default: 5

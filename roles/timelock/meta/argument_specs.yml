@@ -402,9 +402,9 @@ argument_specs:
         type: str
         default: ""
         description:
-          - Lets a run continue when it cannot make one of its checks, such as that no process of the service is left.
-            Make the check yourself first, because a mistake can corrupt the data. A check that the run has made, and
-            that has failed, still stops the run.
+          - Lets a run continue when it cannot prove something, such as that no process of the service is left. Check it
+            yourself first, because a mistake can corrupt the data. The variable does not override a proof that has
+            failed, as when the run sees such a process.
           - The value is a sentence that says what you have checked, and the report prints it. A mere yes or no is
             refused with C(reason-missing).
       timelock_confirmed_down:
