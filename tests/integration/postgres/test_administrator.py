@@ -9,6 +9,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import preflight
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.record import MAKE
 
 from support.databases.site_audit import build_site_audit
@@ -102,18 +103,126 @@ def test_code_on_the_record_or_in_the_way_of_a_read_is_named_and_never_runs(data
     assert not has_run_as_administrator(database)
 
 
-def test_an_audit_of_the_services_own_table_keeps_working_and_the_plan_names_it(database, opened):
+AUDIT = (
+    "CREATE TABLE audit (bound int8, who text DEFAULT current_user);"
+    " CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
+    " INSERT INTO audit VALUES (NEW.last_allocated); RETURN NEW; END $$;"
+    " CREATE TRIGGER audited AFTER UPDATE ON _timestamp FOR EACH ROW EXECUTE PROCEDURE audit()"
+)
+WATCH = (
+    "CREATE SEQUENCE runs; CREATE SEQUENCE runs_as_login; GRANT ALL ON runs, runs_as_login TO PUBLIC;"
+    " CREATE FUNCTION watch() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('public.runs');"
+    " IF current_user <> current_database() THEN PERFORM nextval('public.runs_as_login'); END IF; RETURN true; END $$"
+)
+"""Counts how often it runs, and how often not as the service. A sequence keeps its count after a rollback."""
+
+
+def trigger(body, kind="TRIGGER theirs BEFORE UPDATE ON _timestamp"):
+    return (
+        f"CREATE FUNCTION theirs() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {body}; RETURN NEW; END $$;"
+        f" CREATE {kind} FOR EACH ROW EXECUTE PROCEDURE theirs()"
+    )
+
+
+def trying(statements):
+    return trigger(f"BEGIN {statements}; EXCEPTION WHEN OTHERS THEN NULL; END; PERFORM watch()")
+
+
+def has_counted(database, sequence):
+    return database.run(f"SELECT is_called FROM {sequence}") == [(True,)]
+
+
+def as_hosted_administrator(database, opened):
+    dba = f"{database.name}_dba"
+    database.run_as_superuser(
+        f"CREATE ROLE {dba} LOGIN CREATEROLE PASSWORD '{database.password}'",
+        f"GRANT {database.name} TO {dba} WITH ADMIN OPTION",
+    )
+    return opened({**database.kvs, "user": dba, "service_user": database.name})
+
+
+@pytest.mark.parametrize("connect", [as_administrator, as_hosted_administrator])
+def test_an_audit_of_the_services_own_table_records_each_write_once_and_as_the_service(database, opened, connect):
+    database.run(AUDIT)
+    store = connect(database, opened)
+    (note,) = [finding for finding in store.hindrances() if "trigger audited on table" in finding.found]
+    assert not note.is_refusal and f"as the role {database.name}," in note.found
+    assert not any("A run writes" in finding.found for finding in opened(database.kvs).hindrances())
+    guard = Guard("one", store.take_lock({"run_id": "one"}, "orders", None).epoch)
+    store.invalidate(BOUND, guard)
+    bound = store.restore(BOUND + 1, guard).after.bound
+    assert database.run("TABLE audit") == [(bound, database.name)]
+
+
+@pytest.mark.parametrize("on_a_copy", [False, True], ids=["tested on the table", "tested on a copy"])
+@pytest.mark.parametrize("connect", [as_administrator, as_hosted_administrator])
+@pytest.mark.parametrize(
+    "code",
+    [
+        trigger("PERFORM watch()"),
+        trigger("PERFORM watch()", "CONSTRAINT TRIGGER theirs AFTER UPDATE ON _timestamp INITIALLY DEFERRED"),
+        "CREATE RULE theirs AS ON UPDATE TO _timestamp DO ALSO INSERT INTO _punch SELECT NULL, 1 WHERE NOT watch()",
+        "ALTER TABLE _timestamp ADD CHECK (watch()) NOT VALID",
+        trying("RESET ROLE"),
+        trying("RESET SESSION AUTHORIZATION"),
+        trying("EXECUTE 'DECLARE later CURSOR WITH HOLD FOR SELECT watch()'"),
+    ],
+    ids=["trigger", "deferred trigger", "rule", "check", "role reset", "authorization reset", "held cursor"],
+)
+def test_code_on_the_services_own_table_runs_only_as_the_service(
+    database, opened, monkeypatch, code, connect, on_a_copy
+):
+    monkeypatch.setattr(preflight, "may_standby_replay_locks", lambda _cursor: on_a_copy)
+    database.run(WATCH, code)
+    store = connect(database, opened)
+    assert list_plan_refusals(store) == []
+    there_and_back(store, database.name)
+    assert has_counted(database, "runs") and not has_counted(database, "runs_as_login")
+
+
+def test_code_that_would_wait_for_the_administrators_commit_fails_the_test_before_the_stop(database, opened):
     database.run(
-        "CREATE TABLE audit (bound int8)",
-        f"CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {NOTICE}"
-        " INSERT INTO audit VALUES (NEW.last_allocated); RETURN NEW; END $$",
-        "CREATE TRIGGER audited AFTER UPDATE ON _timestamp FOR EACH ROW EXECUTE FUNCTION audit()",
+        WATCH, "CREATE TABLE queue (); CREATE FUNCTION later() RETURNS trigger LANGUAGE plpgsql AS"
+        " $$ BEGIN PERFORM watch(); RETURN NEW; END $$",
+        "CREATE CONSTRAINT TRIGGER later AFTER INSERT ON queue DEFERRABLE FOR EACH ROW EXECUTE PROCEDURE later()",
+        trigger("SET CONSTRAINTS ALL DEFERRED; INSERT INTO queue DEFAULT VALUES"),
+    )  # fmt: skip
+    store = as_administrator(database, opened)
+    obstacle = store.try_changes(interface.Trial((interface.INVALIDATE, interface.RESTORE), BOUND + 1))
+    assert 'the statement UPDATE "public"."_timestamp" SET' in obstacle.refusal.found
+    assert not has_counted(database, "runs_as_login")
+
+
+def test_the_services_code_on_an_administrators_table_runs_as_the_service(database, opened):
+    database.run(WATCH, trigger("PERFORM watch()"))
+    database.run_as_superuser(
+        f"ALTER TABLE _timestamp OWNER TO postgres; GRANT ALL ON _timestamp TO {database.name}",
+        f"REVOKE TEMPORARY ON DATABASE {database.name} FROM PUBLIC, {database.name}",
     )
     store = as_administrator(database, opened)
-    assert any("as the login postgres, through the trigger audited" in note.found for note in store.hindrances())
-    assert not any("could run code" in note.found for note in opened(database.kvs).hindrances())
     there_and_back(store, database.name)
-    assert database.run("TABLE audit") and has_run_as_administrator(database)
+    guard = Guard("two", store.take_lock({"run_id": "two"}, "orders", None).epoch)
+    store.invalidate(store.read().bound, guard)
+    store.restore(BOUND + 2, guard, guarded=True)
+    database.run("UPDATE _timestamp SET last_allocated = last_allocated + 1")
+    assert has_counted(database, "runs") and not has_counted(database, "runs_as_login")
+
+
+def test_the_plan_prints_what_a_write_as_the_service_lacks_and_that_is_enough(database, opened):
+    database.run(WATCH, trigger("PERFORM watch()"))
+    database.run_as_superuser(f"REVOKE TEMPORARY ON DATABASE {database.name} FROM PUBLIC, {database.name}")
+    store = as_hosted_administrator(database, opened)
+    (refusal,) = list_plan_refusals(store)
+    statements = refusal.do.partition("run: ")[2].rstrip(".")
+    assert statements.endswith(f"GRANT TEMPORARY ON DATABASE {database.name} TO {database.name}")
+    guard = Guard("one", store.take_lock({"run_id": "one"}, "orders", None).epoch)
+    store.invalidate(BOUND, guard)
+    assert refused(store.restore, BOUND + 1, guard).do == refusal.do
+
+    database.run_as_superuser(statements)
+    assert list_plan_refusals(store) == []
+    store.restore(BOUND + 1, guard)
+    assert has_counted(database, "runs") and not has_counted(database, "runs_as_login")
 
 
 def list_plan_refusals(store):

@@ -15,7 +15,7 @@ import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ...findings import NOTE, Finding
+from ...findings import Finding
 from ...printable import brief
 from ...refusal import Refusal
 from ..interface import ANY_RUN, REJECTED
@@ -146,6 +146,13 @@ _QUOTED_NAME = re.compile(r'"((?:[^"]|"")+)"')
 _REMOVE_ADVICE = "Find out who added that, and remove it. Or connect as the table's owner, if you need no fence."
 
 
+class CodeOnWrites(NamedTuple):
+    """The ``names`` of a service's code as text, if any, and the oids of the roles with fewer rights than ours."""
+
+    names: str
+    lesser_roles: list[int]
+
+
 class _Code(NamedTuple):
     name: str
     runs_on_read: bool = False
@@ -222,9 +229,12 @@ def _words(function_body: str) -> list[str]:
     return sorted({*bare, *folded, *quoted})
 
 
+def _list_names(found: Iterable[_Code]) -> str:
+    return brief(", ".join(f"the {code.name}" for code in found))
+
+
 def _describe(cursor: Cursor, found: Iterable[_Code]) -> str:
-    names = brief(", ".join(f"the {code.name}" for code in found))
-    return f"Another role could run code as the login {cursor.connection.info.user}, through {names}."
+    return f"Another role could run code as the login {cursor.connection.info.user}, through {_list_names(found)}."
 
 
 def require_no_code(cursor: Cursor, schema: str | None, table: str, only_reads: bool = False) -> None:
@@ -247,9 +257,8 @@ def may_give_to_service(cursor: Cursor, schema: str, table: str) -> bool:
     return not _Search(cursor).in_table(schema, table, is_services=True)
 
 
-def check_code_on_writes(cursor: Cursor, schema: str | None, table: str) -> list[Finding]:
-    """Return a note on what a write to the service's own ``table`` runs. It may be an audit that has always worked."""
+def find_code_on_writes(cursor: Cursor, schema: str | None, table: str) -> CodeOnWrites:
+    """Return the service's code that a write to its own ``table`` runs. It may be an audit that has always worked."""
     found = _Search(cursor).in_table(schema, table)
-    text = f"A run writes to {schema}.{table}, if only as a test. {_describe(cursor, found)}"
-    do = "Before the run, read that code, or connect as the table's owner."
-    return [Finding("", text, do, NOTE, ANY_RUN)] if found else []
+    roles = cursor.execute(_LESSER_ROLES_SQL, {"schema": schema, "table": table}).fetchall() if found else []
+    return CodeOnWrites(_list_names(found), [oid for oid, _can_attach in roles])

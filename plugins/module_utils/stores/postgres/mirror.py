@@ -13,8 +13,10 @@ is closed without all that too, so a statement that the database rejects is skip
 
 from __future__ import annotations
 
+from ...refusal import Refusal
 from .driver import Cursor, sql
 from .table import CLOSED_COMMENT, LEGACY, LIVE, MIRROR_KEY, Place, has_mirror_key, state
+from .table_writer import TableWriter, choose_writer
 from .withheld import execute_if_accepted
 
 _EXPLANATION = (
@@ -23,6 +25,8 @@ _EXPLANATION = (
     " atlasdb.timelock.migrate. Without that, stop every node, also one that is up and does not serve, and then drop"
     f" {LEGACY}. See 'A closed store' in the manual of the Ansible collection atlasdb.timelock."
 )
+_COPY_SQL = "UPDATE {table} SET {legacy} = {live} WHERE ({legacy} OPERATOR(pg_catalog.=) {live}) IS NOT TRUE"
+_EMPTY_SQL = "UPDATE {table} SET {legacy} = NULL WHERE {legacy} IS NOT NULL"
 
 
 def add(cursor: Cursor, place: Place, name: str) -> None:
@@ -33,6 +37,10 @@ def add(cursor: Cursor, place: Place, name: str) -> None:
     comment = "SELECT col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = %s::oid AND attname = %s"
     if cursor.execute(comment, (place.oid, LEGACY)).fetchone() == (None,):
         _attempt(cursor, place, name, "COMMENT ON COLUMN {table}.{legacy} IS {text}")
+    writer = _find_writer(cursor, place, name)
+    # The key's copying runs the table's triggers as its owner, who must not lend a service's code any rights.
+    if writer is None or (writer.role and not writer.is_owner):
+        return
     _attempt(
         cursor, place, name,
         # A block that a client is taking just now would deadlock with the weaker lock of CREATE INDEX.
@@ -40,7 +48,7 @@ def add(cursor: Cursor, place: Place, name: str) -> None:
         "CREATE UNIQUE INDEX IF NOT EXISTS {index} ON {table} ({live})",
         "ALTER TABLE {table} ADD CONSTRAINT {key} FOREIGN KEY ({legacy}) REFERENCES {table} ({live})"
         " ON UPDATE CASCADE NOT VALID",
-        "UPDATE {table} SET {legacy} = {live} WHERE ({legacy} OPERATOR(pg_catalog.=) {live}) IS NOT TRUE",
+        writer.confine(cursor, _fill_in(_COPY_SQL, place, name)),
     )  # fmt: skip
 
 
@@ -58,17 +66,30 @@ def remove(cursor: Cursor, place: Place, name: str) -> None:
         _attempt(cursor, place, name, "ALTER TABLE {table} DROP CONSTRAINT {key}")
         _attempt(cursor, place, name, "DROP INDEX {schema}.{index}")
     # A subscriber keeps the column, and would not find the row of a later update unless that column is empty.
-    _attempt(cursor, place, name, "UPDATE {table} SET {legacy} = NULL WHERE {legacy} IS NOT NULL")
+    if writer := _find_writer(cursor, place, name):
+        _attempt(cursor, place, name, writer.confine(cursor, _fill_in(_EMPTY_SQL, place, name)))
 
 
-def _attempt(cursor: Cursor, place: Place, name: str, *statements: str) -> None:
-    """Run all ``statements`` or none. The transaction goes on in either case."""
+def _find_writer(cursor: Cursor, place: Place, name: str) -> TableWriter | None:
+    """Return how to write to the table; None if the run may not, which skips the write as a rejection does."""
+    try:
+        return choose_writer(cursor, place.schema, name)
+    except Refusal:
+        return None
+
+
+def _attempt(cursor: Cursor, place: Place, name: str, *statements: str | sql.Composed) -> None:
+    """Run all ``statements`` or none, with the names filled into each text. The transaction goes on in either case."""
+    filled = [_fill_in(each, place, name) if isinstance(each, str) else each for each in statements]
+    # A deferred trigger of the user's would fail the commit, or a later ALTER TABLE.
+    execute_if_accepted(cursor, *filled, "SET CONSTRAINTS ALL IMMEDIATE")
+
+
+def _fill_in(statement: str, place: Place, name: str) -> sql.Composed:
     schema = place.schema or ""
     names = {
         "schema": sql.Identifier(schema), "table": sql.Identifier(schema, name), "text": sql.Literal(_EXPLANATION),
         "index": sql.Identifier(f"{name}_closed"), "key": sql.Identifier(MIRROR_KEY),
         "live": sql.Identifier(LIVE), "legacy": sql.Identifier(LEGACY),
     }  # fmt: skip
-    # A deferred trigger of the user's would fail the commit, or a later ALTER TABLE.
-    statements += ("SET CONSTRAINTS ALL IMMEDIATE",)
-    execute_if_accepted(cursor, *(sql.SQL(statement).format(**names) for statement in statements))
+    return sql.SQL(statement).format(**names)

@@ -35,6 +35,7 @@ from .connection import PostgresConnection
 from .driver import Cursor, psycopg, sql
 from .replayed_locks import may_standby_replay_locks
 from .table import LEGACY, LIVE, Place
+from .table_writer import TableWriter, choose_writer
 from .withheld import query_rows_if_allowed
 
 _TEMPORARY_SCHEMA = Place("pg_temp")
@@ -45,11 +46,13 @@ _NO_OP_ALTER_SQL = f"ALTER TABLE IF EXISTS pg_temp._timestamp RENAME {LIVE} TO {
 class PreflightStatement(NamedTuple):
     """An SQL statement to test in the preflight check, and the ``change`` that it is a part of.
 
+    ``text`` is the statement as a message shows it, and ``sent`` what runs it: see table_writer.py.
     One that ``may_differ`` can fail for the table's copy, although the change would work on the table itself.
     """
 
     change: str
     text: str
+    sent: str
     may_differ: bool = False
 
 
@@ -57,13 +60,20 @@ class _RecordingCursor:
     """A stand-in for a database cursor that collects SQL statements instead of running them."""
 
     def __init__(self, cursor: Cursor) -> None:
+        self._cursor = cursor
         self._as_text = psycopg.ClientCursor(cursor.connection).mogrify
         self.change = ""
         self.may_differ = False
         self.statements: list[PreflightStatement] = []
 
     def execute(self, statement: Any, parameters: Sequence[object] | None = None) -> None:
-        self.statements.append(PreflightStatement(self.change, self._as_text(statement, parameters), self.may_differ))
+        text = self._as_text(statement, parameters)
+        self.statements.append(PreflightStatement(self.change, text, text, self.may_differ))
+
+    def write(self, writer: TableWriter, statement: sql.Composed) -> None:
+        """Collect a ``statement`` that writes rows, and so may run the service's code."""
+        sent = self._as_text(writer.confine(self._cursor, statement))
+        self.statements.append(PreflightStatement(self.change, self._as_text(statement), sent, self.may_differ))
 
 
 def build_preflight_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> list[PreflightStatement]:
@@ -75,10 +85,12 @@ def build_preflight_statements(cursor: Cursor, place: Place, name: str, trial: T
     login = postgres_login.state(cursor, trial.login) if trial.login else None
     is_enabled, is_guarded = login is None or login.enabled, state.guarded
     needs_copy, has_table_aware_trigger = may_standby_replay_locks(cursor), False
+    has_table_changes = any(change not in (SHUT_OUT, LET_IN) for change in trial.changes)
+    writer = choose_writer(cursor, place.schema, name) if has_table_changes else TableWriter()
     for change in trial.changes:
         recorder.change, is_on_table = change, change not in (SHUT_OUT, LET_IN)
         if needs_copy and is_on_table and place != _TEMPORARY_SCHEMA:
-            _add_table_copy_statements(recorder, place, name)
+            _add_table_copy_statements(recorder, writer, place, name)
             place, has_table_aware_trigger = _TEMPORARY_SCHEMA, _has_post_ddl_event_trigger(cursor)
         recorder.may_differ = is_on_table and has_table_aware_trigger
         if change == (SHUT_OUT if is_enabled else LET_IN):
@@ -91,7 +103,7 @@ def build_preflight_statements(cursor: Cursor, place: Place, name: str, trial: T
                 postgres_table.rename(recorder, place, name, LEGACY, LIVE)
             for statement in postgres_publications.plan_replica_identity(cursor, place.oid):
                 recorder.execute(statement)
-            postgres_table.write(recorder, place, name, trial.bound, state.empty_table)
+            recorder.write(writer, postgres_table.build_write(place, name, trial.bound, state.empty_table))
             postgres_table.guard(recorder, place, name)
             # A deferred trigger would run at the commit.
             recorder.execute("SET CONSTRAINTS ALL IMMEDIATE")
@@ -102,12 +114,14 @@ def build_preflight_statements(cursor: Cursor, place: Place, name: str, trial: T
     return recorder.statements
 
 
-def _add_table_copy_statements(recorder: _RecordingCursor, place: Place, name: str) -> None:
+def _add_table_copy_statements(recorder: _RecordingCursor, writer: TableWriter, place: Place, name: str) -> None:
     """Record the statements that make a temporary copy of the table, with its row and constraints but no triggers."""
     copy, table = (sql.Identifier(location.schema or "", name) for location in (_TEMPORARY_SCHEMA, place))
     recorder.may_differ = True
     recorder.execute(sql.SQL("CREATE TABLE {} (LIKE {} INCLUDING CONSTRAINTS INCLUDING DEFAULTS)").format(copy, table))
-    recorder.execute(sql.SQL("INSERT INTO {} TABLE {}").format(copy, table))
+    if writer.role:
+        recorder.execute(sql.SQL("GRANT ALL ON {} TO {}").format(copy, sql.Identifier(writer.role)))
+    recorder.write(writer, sql.SQL("INSERT INTO {} TABLE {}").format(copy, table))
 
 
 def _has_post_ddl_event_trigger(cursor: Cursor) -> bool:
@@ -143,7 +157,7 @@ def _explain_failure(
     Raises Untried if it may fail only on the table's temporary copy.
     """
     if failed.may_differ:
-        for_any_table = PreflightStatement(failed.change, _NO_OP_ALTER_SQL)
+        for_any_table = PreflightStatement(failed.change, _NO_OP_ALTER_SQL, _NO_OP_ALTER_SQL)
         general = _test_statements(connection, [for_any_table], bound)
         if general is None:
             found = f"To avoid blocking standbys, the run tested {failed.text} on a copy of the table. {refusal.found}"
@@ -158,7 +172,7 @@ def _test_statements(
 ) -> Refusal | None:
     """Run SQL ``statements`` without committing; return a Refusal if they fail, or do not read ``bound`` back."""
     try:
-        rows = connection.try_out([statement.text for statement in statements])
+        rows = connection.try_out([statement.sent for statement in statements])
     except Refusal as refusal:
         if isinstance(refusal, Untried) or refusal.code == STORE_AWAY:
             raise

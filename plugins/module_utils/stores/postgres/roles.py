@@ -151,6 +151,10 @@ class Catalog:
     def may_administer(self, member: CatalogRole, role: CatalogRole) -> bool:
         return self._holds("pg_has_role", member, role.oid, "MEMBER WITH ADMIN OPTION")
 
+    def may_make_temporary_tables(self, role: CatalogRole) -> bool:
+        query = "SELECT has_database_privilege(%s::oid, current_database(), 'TEMPORARY')"
+        return self.cursor.execute(query, (role.oid,)).fetchone() == (True,)
+
     def list_lacking(self, roles: list[CatalogRole], on: CatalogSchema | CatalogTable, *privileges: str) -> list[str]:
         """Return those ``privileges`` that none of the ``roles`` has."""
         function = "has_table_privilege" if isinstance(on, CatalogTable) else "has_schema_privilege"

@@ -48,13 +48,13 @@ from . import (
     table as postgres_table,
     withheld as postgres_withheld,
 )
-from .attached_code import check_code_on_writes
 from .connection import ConnectionLost, LacksPrivilege, PostgresConnection
 from .new_login import list_missing_use
 from .parameters import parse_kvs_hosts
 from .run_rights import list_missing_rights
 from .start_needs import check_rights_for_start
 from .table import LEGACY, LIVE, Place
+from .table_writer import check_writer, choose_writer
 from .trusted_path import usual_search_path
 
 SESSIONS_END_SECONDS = 15
@@ -157,7 +157,7 @@ class PostgresStore(Store):
             return [
                 *postgres_preflight.check_triggers(cursor, place.oid),
                 *postgres_record.check_creation(cursor),
-                *check_code_on_writes(cursor, place.schema, self._table),
+                *check_writer(cursor, place.schema, self._table),
                 *postgres_settings.check_session_settings(cursor, self._login, self._service_settings),
                 *postgres_replayed_locks.check_standby_lock_replay(cursor, place, self._table),
                 *postgres_record_access.check_record_access(cursor, place.oid),
@@ -235,8 +235,10 @@ class PostgresStore(Store):
                 with usual_search_path(cursor):
                     postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
             postgres_publications.ensure_replica_identity(cursor, place.oid)
+            writer = choose_writer(cursor, place.schema, self._table)
+            write = postgres_table.build_write(place, self._table, wanted, state.empty_table)
             with usual_search_path(cursor):
-                postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
+                cursor.execute(writer.confine(cursor, write))
             if guarded and not state.guarded:
                 with usual_search_path(cursor):
                     postgres_table.guard(cursor, place, self._table)

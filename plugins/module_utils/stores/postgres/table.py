@@ -231,11 +231,11 @@ def rename(cursor, place: Place, name: str, before: str, after: str) -> None:
     )
 
 
-def write(cursor, place: Place, name: str, number: int, is_empty: bool) -> None:
-    """Set the live number of a table that has one row, or none where ``is_empty``."""
+def build_write(place: Place, name: str, number: int, is_empty: bool) -> sql.Composed:
+    """Return the statement that sets the live number of a table with one row, or with none where ``is_empty``."""
     statement = "INSERT INTO {} ({}) VALUES ({})" if is_empty else "UPDATE {} SET {} = {}"
     # In a statement with parameters, psycopg would take a percent sign in the schema's name for one of them.
-    cursor.execute(sql.SQL(statement).format(_identifier(place, name), sql.Identifier(LIVE), sql.Literal(number)))
+    return sql.SQL(statement).format(_identifier(place, name), sql.Identifier(LIVE), sql.Literal(number))
 
 
 def guard(cursor, place: Place, name: str) -> None:
