@@ -53,6 +53,14 @@ _AGAINST = ("fence-unsupported", "fence-denied")
 _UNREACHED = (STORE_AWAY, "timelock-unreachable")
 
 
+def _find_first_lock_refusal(store: Store) -> Refusal | None:
+    try:
+        store.check_first_lock()
+    except Refusal as refusal:
+        return refusal
+    return None
+
+
 def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> LoginFenceSnapshot:
     """What a fence would meet. Writes nothing; raises Refusal as ``store`` does."""
     look: LoginFenceSnapshot = {
@@ -242,6 +250,8 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: _Fleet) -> Sto
             view.update(cast(StoreSnapshot, sessions_of(store, named["ignore_sessions"], fleet.store_hosts)))
             view.update(cast(StoreSnapshot, describe_store(store)))
             view["replication"] += [finding.as_replication_entry() for finding in of_ports + store.hindrances()]
+            if not view["record"] and (lock_refusal := _find_first_lock_refusal(store)):
+                view["first_lock_refusal"] = lock_refusal
             was_rolled_back = bool(StoredRunHistory(view["record"] or {}).skipped_ranges)
             view["punches"] = read_punches(store, nodes, params["history_hours"], ahead, was_rolled_back)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])

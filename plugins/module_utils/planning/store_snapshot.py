@@ -135,6 +135,8 @@ class StoreSnapshot(SeenSessions, total=False):
     pod_sockets: dict[str, list[SocketEndpoints]]
     """The connections of each workload."""
 
+    first_lock_refusal: Refusal
+    """Why a run could not make the record, if there is none yet."""
     start_obstacles: list[Finding]
     """What in the store would keep the nodes from starting. It is read only if a node has start_trials."""
     login_faults: dict[tuple[str, str], Finding]

@@ -216,6 +216,9 @@ class Store:
         """A Refusal with the remedy if the record is less durable than the service's data. Writes nothing."""
         return None
 
+    def check_first_lock(self) -> None:
+        """Raise the Refusal that ``take_lock`` would raise, because it cannot make the record. Writes nothing."""
+
     def replication(self) -> list[Finding]:
         """What standbys, subscribers, and what the server withholds, mean for a run. Writes nothing."""
         return []

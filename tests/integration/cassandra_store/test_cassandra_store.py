@@ -803,6 +803,24 @@ def test_the_rights_as_listed_are_enough_to_migrate_and_to_go_back(service, open
 
 
 @every_version
+def test_the_printed_statements_let_a_login_make_its_record_and_no_table_of_another_service(service, opened, request):
+    request.addfinalizer(lambda: service.session.execute("DROP KEYSPACE IF EXISTS atlasdb_timelock"))
+    service.session.execute("DROP KEYSPACE IF EXISTS atlasdb_timelock")
+    service.cql("DROP ROLE IF EXISTS least")
+    service.cql("CREATE ROLE least WITH LOGIN = true AND PASSWORD = 'secret'")
+    store = opened({**service.kvs, "user": "least", "password": "secret"})
+    missing = store.missing_rights()
+    assert missing[-1] == 'GRANT CREATE ON KEYSPACE atlasdb_timelock TO "least"'
+    assert missing[-1] in refused(store.check_first_lock).do
+    assert not any("ALL KEYSPACES" in statement for statement in missing)
+    for statement in missing:
+        service.session.execute(statement)
+    assert store.missing_rights() == [] and store.record_at_risk() is None
+    guard = Guard("r1", store.take_lock({**HOLDER, "run_id": "r1"}, "orders", None).epoch)
+    store.note(guard, {"unfinished": False}, True)
+
+
+@every_version
 @pytest.mark.parametrize("number", range(len(documented_rights.CASSANDRA) + 1))
 def test_without_any_one_of_the_listed_rights_the_plan_sees_it(service, opened, number):
     if number == len(documented_rights.CASSANDRA) and service.release < (4, 0):

@@ -316,3 +316,14 @@ def test_the_audit_of_a_hosted_databases_administrator_works_with_the_login_of_a
     assert list_plan_refusals(store) == []
     there_and_back(store, database.name)
     assert database.run("SELECT DISTINCT who FROM audit_log") == [(dba,)]
+
+
+def test_a_login_that_cannot_make_the_record_hears_it_before_the_lock_and_in_the_same_words(database, opened):
+    database.run_as_superuser(f"ALTER DATABASE {database.name} OWNER TO postgres")
+    database.run_as_superuser(f"GRANT CONNECT ON DATABASE {database.name} TO {database.name}")
+    store = opened(database.kvs)
+    refusal = refused(store.check_first_lock)
+    assert str(refusal) == str(refused(store.take_lock, {"run_id": "one"}, "orders", None))
+    database.run_as_superuser(refusal.do.partition("run: ")[2].rstrip("."))
+    store.check_first_lock()
+    assert store.take_lock({"run_id": "one"}, "orders", None).epoch == 1

@@ -72,6 +72,15 @@ def check_same_cluster(service: ServiceFacts, _action_plan: ActionPlan) -> list[
     ]
 
 
+def check_lock_can_be_taken(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse a service that was migrated by other means, if the run cannot make the record that holds its lock.
+
+    The other procedures ask for that together with the rights to change the bound, which this one does not need.
+    """
+    refusal = service.store.get("first_lock_refusal")
+    return [refusal] if refusal and action_plan.turns else []
+
+
 _MIGRATE_FIRST_ADVICE = "Migrate the service first. That also gives its nodes the new list."
 
 CHECKS = (
@@ -81,6 +90,7 @@ CHECKS = (
     configuration_checks.check_namespace_matches_record,
     check_same_cluster,
     store_checks.check_store_was_read,
+    check_lock_can_be_taken,
     store_checks.check_replication,
     check_fully_on_timelock,
     timestamp_source_checks.check_restarted_since_switch,

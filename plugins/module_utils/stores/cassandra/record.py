@@ -58,7 +58,19 @@ class CassandraRecord:
     def missing_rights(self) -> list:
         """See Store.missing_rights."""
         has_keyspace = cassandra_cluster.replication(self._connection, RECORD_KEYSPACE) is not None
-        return missing_rights(self._connection, self._keyspace, has_keyspace, has_keyspace and self._exists())
+        missing = missing_rights(self._connection, self._keyspace, has_keyspace and self._exists())
+        if has_keyspace or not missing.on_record:
+            return missing.on_others + missing.on_record
+        # The administrator creates the keyspace. The right to do that would cover the keyspaces of all services.
+        return [*missing.on_others, self._build_keyspace_cql(self._require_own_replication()), *missing.on_record]
+
+    def check_first_lock(self) -> None:
+        """See Store.check_first_lock."""
+        if self._exists():
+            return
+        lock.require_rights(self.missing_rights())
+        if refusal := self.at_risk():
+            raise refusal
 
     def at_risk(self) -> Refusal | None:
         """See Store.record_at_risk."""
@@ -168,9 +180,7 @@ class CassandraRecord:
     def _create(self) -> None:
         """Raises Refusal ``kvs-denied``, ``bound-absent``, and ``kvs-record-at-risk``."""
         lock.require_rights(self.missing_rights())
-        replication = cassandra_cluster.replication(self._connection, self._keyspace)
-        if replication is None:
-            raise Refusal("bound-absent", f"There is no keyspace {self._keyspace}.")
+        replication = self._require_own_replication()
         if cassandra_cluster.replication(self._connection, RECORD_KEYSPACE) is None:
             self._create_keyspace(replication)
         refusal = self.at_risk()
@@ -185,9 +195,19 @@ class CassandraRecord:
             f" WITH id = '{table_id}' AND speculative_retry = 'ALWAYS'"
         )
 
+    def _require_own_replication(self) -> dict:
+        replication = cassandra_cluster.replication(self._connection, self._keyspace)
+        if replication is None:
+            raise Refusal("bound-absent", f"There is no keyspace {self._keyspace}.")
+        return replication
+
     def _create_keyspace(self, replication: dict) -> None:
+        self._connection.define(self._build_keyspace_cql(replication))
+
+    def _build_keyspace_cql(self, replication: dict) -> str:
+        """The statement that creates the records' keyspace, if the service's own has that ``replication``."""
         enough = format_replication(self._merge_all(replication))
-        self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {enough}")
+        return f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {enough}"
 
     def _merge_all(self, replication: dict) -> dict:
         """Enough replicas for every service of the cluster, since all share the records' keyspace."""

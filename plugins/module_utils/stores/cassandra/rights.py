@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from ...refusal import Refusal
 from .connection import CassandraConnection, NotUnderstood
@@ -28,15 +29,21 @@ class Resource:
     on: list
 
 
-def missing_rights(connection: CassandraConnection, keyspace: str, has_keyspace: bool, has_table: bool) -> list:
+class MissingGrants(NamedTuple):
+    """The GRANTs for the handover record, which need its keyspace to exist, and those for other tables."""
+
+    on_record: list[str]
+    on_others: list[str]
+
+
+def missing_rights(connection: CassandraConnection, keyspace: str, has_table: bool) -> MissingGrants:
     """The GRANTs that the handover still needs; none if the cluster does not enforce rights or does not show them.
 
-    ``has_keyspace`` and ``has_table`` say whether the record's keyspace and table exist. The creator of a table has all
-    rights on it.
+    ``has_table`` says whether the record's table exists. The creator of a table has all rights on it.
     """
     held = _held(connection)
     if held is None:
-        return []
+        return MissingGrants([], [])
 
     def lacking(rights: tuple, resources: list, statement: str) -> list:
         return _lacking(connection.user, held, rights, Resource(statement, resources))
@@ -50,12 +57,11 @@ def missing_rights(connection: CassandraConnection, keyspace: str, has_keyspace:
         missing += lacking(
             ("SELECT",), [_EVERY, *_tables("system_views"), f"<table {CLIENTS_TABLE}>"], f"TABLE {CLIENTS_TABLE}"
         )
-    if not has_keyspace:
-        return missing + lacking(("CREATE",), [_EVERY], "ALL KEYSPACES")
+    resources = [_EVERY, *_tables(RECORD_KEYSPACE)]
     if not has_table:
-        return missing + lacking(("CREATE",), [_EVERY, *_tables(RECORD_KEYSPACE)], f"KEYSPACE {RECORD_KEYSPACE}")
-    resources = [_EVERY, *_tables(RECORD_KEYSPACE), f"<table {RECORD_KEYSPACE}.{keyspace}>"]
-    return missing + lacking(_WRITING, resources, f'TABLE {RECORD_KEYSPACE}."{keyspace}"')
+        return MissingGrants(lacking(("CREATE",), resources, f"KEYSPACE {RECORD_KEYSPACE}"), missing)
+    resources.append(f"<table {RECORD_KEYSPACE}.{keyspace}>")
+    return MissingGrants(lacking(_WRITING, resources, f'TABLE {RECORD_KEYSPACE}."{keyspace}"'), missing)
 
 
 def missing_use(connection: CassandraConnection, keyspace: str, old: str) -> list:

@@ -113,6 +113,9 @@ class CassandraStore(Store):
     def record_at_risk(self) -> Refusal | None:
         return self._record.at_risk()
 
+    def check_first_lock(self) -> None:
+        self._record.check_first_lock()
+
     def other_ports(self, used: set[int]) -> list[Finding]:
         if self._thrift_port not in used:
             return []

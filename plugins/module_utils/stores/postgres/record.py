@@ -77,7 +77,8 @@ def get_write_rights(catalog: Catalog, remedy: SqlRemedy, keeper: CatalogRole | 
             remedy.grant(lacked_on_table, table, catalog.own_role())
 
 
-def _require_rights(cursor) -> None:
+def require_rights(cursor) -> None:
+    """Raise Refusal ``kvs-denied`` unless the login may keep a record here. Writes nothing."""
     catalog = Catalog(cursor)
     remedy = SqlRemedy(catalog)
     get_write_rights(catalog, remedy)
@@ -91,7 +92,7 @@ def check_creation(cursor) -> list[Finding]:
 
 def _require_usable(cursor, to_write: bool) -> None:
     """Refuse unless the login may use the table, and that runs no service's code. The lock keeps triggers away."""
-    _require_rights(cursor)
+    require_rights(cursor)
     if to_write:
         cursor.execute(f"LOCK TABLE {_TABLE} IN ROW EXCLUSIVE MODE")
     require_no_code(cursor, SCHEMA, "record")
@@ -130,7 +131,7 @@ def take_lock(
 ) -> HandoverRecord:  # fmt: skip
     """See Store.take_lock."""
     if not oid(cursor):
-        _require_rights(cursor)
+        require_rights(cursor)
         for finding in check_creation(cursor):
             raise Refusal(finding.code, finding.found, finding.do)
         # Concurrent creation of the table would fail.

@@ -142,6 +142,9 @@ class PostgresStore(Store):
             lambda cursor: list_missing_rights(cursor, self._place(cursor).schema, self._table, self._login)
         )
 
+    def check_first_lock(self) -> None:
+        self._connection.read(postgres_record.require_rights)
+
     def replication(self) -> list[Finding]:
         read = self._connection.read
         of_standbys = self._connection.standbys().check_standbys(self._login)

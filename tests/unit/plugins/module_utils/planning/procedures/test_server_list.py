@@ -11,6 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import find_way_out, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import format_command
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 3_000_000}}
@@ -34,6 +35,12 @@ def test_nodes_with_another_list_get_the_new_one(lists, todo):
     planned = service(*lists)
     other = [[f"orders-{number}"] for number, used in enumerate(lists, 1) if used == OLD]
     assert (planned["todo"], planned["refusals"], planned["turns"]) == (todo, [], other)
+
+
+@pytest.mark.parametrize(("servers", "codes"), [(OLD, ["kvs-denied"]), (fleets.SERVERS, [])])
+def test_the_plan_refuses_a_new_list_if_its_run_could_not_take_the_lock(servers, codes):
+    store = {**fleets.invalidated(), "first_lock_refusal": Refusal("kvs-denied", "No rights.", "Grant them.")}
+    assert fleets.codes(service(servers, servers, store=store)) == codes
 
 
 def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command():
