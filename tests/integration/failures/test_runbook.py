@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 
 from histories.controller import simulating
+from histories.faults import is_unfinished
 from histories.history import Command, Event, History
 from histories.kept_screens import EXAMPLE, SCREENS
 from histories.known import ABORT, MIGRATE, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
@@ -51,6 +52,7 @@ CASES = {
     KILLED: {
         **{f"at {step}": ([killed("migrate.yml", step)], ON_TIMELOCK) for step in _STEPS_OF_A_MIGRATION},
         "on another controller": ([killed("migrate.yml", "read_back"), Event("change_operator")], ON_TIMELOCK),
+        "a rehearsal at its very beginning": ([killed("rehearse.yml", "prepare", 4)], EMBEDDED),
         "a rehearsal": ([killed("rehearse.yml", "read")], EMBEDDED),
         "a rollback": ([MIGRATE, killed("reverse.yml", "reverse_configure")], EMBEDDED),
     },
@@ -58,6 +60,7 @@ CASES = {
         "before the run": ([Event("die", THREE), MIGRATE], ON_TIMELOCK),
         "cut off, and still running": ([Event("lose_ssh", THREE), MIGRATE], ON_TIMELOCK),
         **{f"at {step}": ([migrate_while("die", step, THREE)], ON_TIMELOCK) for step in _STEPS_OF_A_MIGRATION},
+        "after a failed start": ([*break_start(THREE), MIGRATE, Event("die", THREE), RESUME], ON_TIMELOCK),
         "before a rollback": ([MIGRATE, Event("die", THREE), REVERSE], EMBEDDED),
     },
     CONNECTED: {
@@ -105,7 +108,7 @@ def assert_up(simulation, source):
     world, story = simulation.world, "\n".join(simulation.story)
     assert all(world.serves(host) for host in world.listed if host.is_on), story
     assert (ON_TIMELOCK if world.store == INVALIDATED else EMBEDDED) == source, story
-    assert not world.record.document.get("unfinished"), story
+    assert not is_unfinished(world), story
 
 
 @pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
@@ -123,7 +126,7 @@ def test_the_steps_finish_a_killed_rename():
     assert_up(simulation, ON_TIMELOCK)
 
 
-@pytest.mark.parametrize("case", CASES[DEAD])
+@pytest.mark.parametrize("case", [case for case in CASES[DEAD] if case != "after a failed start"])
 def test_a_host_that_can_be_brought_back_is_neither_powered_off_nor_confirmed(case):
     entries, source = CASES[DEAD][case]
     simulation = after(entries)

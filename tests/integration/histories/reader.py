@@ -221,7 +221,8 @@ class Reader:
     # Words that ask for nothing.
 
     @understands(
-        "It stays held", "Do not start it( yet)?(?= ?[.:]|$)", "do not start it", "Do not start it by hand: [^.]*",
+        "It stays held", "Do not start (?:it|the node)( yet)?(?= ?[.:]|$)", "do not start it",
+        "Do not start it by hand: [^.]*",
         "Do not follow the steps in the held file: [^.]*", "The others' leader block has no free place for it",
         r"To keep it instead, see '[^']*' in the manual[^.]*", "[Ss]ee '[^']*' in the manual",
         r"Leave the nodes with the namespace \w+ as they are: [^.]*", "A run has closed the store, so [^.]*",
@@ -311,7 +312,7 @@ class Reader:
         self._subjects = self._world.listed
         self._start("them")
 
-    @understands(rf"[Ss]hut (it|{_NODES}) down for good", "[Dd]estroy (its|their|the old) machines?")
+    @understands(rf"[Ss]hut (it|{_NODES}) down for good", "[Dd]estroy (its|their|the old|the lost node's) machines?")
     def _shut_down_for_good(self, names):
         for host in self._find_hosts(names):
             self._simulation.happen(Event("die", host.name))
@@ -342,7 +343,7 @@ class Reader:
     # The inventory and the command line.
 
     @understands(
-        "[Tt]ake (?:it|them) out of the (?:service's )?group",
+        "[Tt]ake (?:it|them|the stopped nodes) out of the (?:service's )?group",
         "keep it down and out of the service's group until the service is on TimeLock",
     )
     def _take_out_of_group(self):
@@ -354,12 +355,12 @@ class Reader:
         for host in self._subjects:
             host.is_listed = True
 
-    @understands("Add each new node to the group")
+    @understands("Add each new node to the service's group")
     def _add_newcomers(self):
         self._subjects = self._newcomers
         self._add_to_group()
 
-    @understands("name (?:it|them) in timelock_confirmed_down")
+    @understands("name (?:it|them|the machine) in timelock_confirmed_down")
     def _confirm(self):
         self._confirmed |= {host.name for host in self._subjects}
 

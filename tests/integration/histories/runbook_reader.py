@@ -111,6 +111,11 @@ class RunbookReader(Reader):
     def _check_run_has_ended(self):
         """No run of the simulator is alive between two commands."""
 
+    @understands(r"If the state is embedded or migrated and every node is up, the run has left nothing to finish\. .*")
+    def _leave_if_nothing_is_unfinished(self):
+        if re.search(rf"(?m)^{SERVICE} +(embedded|migrated) .* (\d+)/\2 ", self._screen.text):
+            raise _LeavesSection
+
     # A node is dead.
 
     @understands(r"Test whether Ansible can reach its host: ansible -i inventory\.yml (\S+) -m ansible\.builtin\.ping")
