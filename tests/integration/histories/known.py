@@ -340,6 +340,11 @@ CASES = {
          Restore(((TABLES, "early"), (FILES, "early")), unasked="resume.yml")],
         Edit("gate/numbers.py", "not is_above(reached, known.recorded_bound)"),
     ),
+    "embedded files on an older invalidated store are not sent to a migration that refuses it": _case(
+        [MIGRATE, Backup("migrated"), Command("reverse.yml"), Backup("embedded"), MIGRATE,
+         Restore(((TABLES, "migrated"), (FILES, "embedded")))],
+        Edit("planning/checks/timestamp_source_checks.py", "is_below_final_bound(service.store_reading)"),
+    ),
     "the held file of a repair offers no release": _case(
         [Backup("early", is_busy=True),
          Restore(((TABLE, "early"),), events=(Event("kill", None, "raise_bound"),), follows_held_files=True)],

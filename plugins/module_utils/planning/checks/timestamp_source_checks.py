@@ -10,7 +10,7 @@ from typing import Iterable
 
 from ...bound import ACTIVE
 from ...findings import Finding, build_note
-from ...gate.numbers import is_above
+from ...gate.numbers import is_above, is_below_final_bound
 from ...node.files.rewriting import REWRITE_ADJECTIVES, UNDONE
 from ...refusal import Refusal
 from ..action_plan import ActionPlan
@@ -321,9 +321,11 @@ def _find_timestamp_source_conflicts(service: ServiceFacts) -> list[Refusal]:
     refusals = [] if service.is_locked_by_live_run else _refuse_mixed_timestamp_sources(service, has_left_store)
     if not (has_left_store and service.all_nodes_readable) or service.record.has_unfinished_run:
         return refusals
-    return refusals + _refuse_reverted_nodes(
-        node for node in service.nodes if node.name not in service.workloads_with_reverted_config
-    )
+    nodes = [node for node in service.nodes if node.name not in service.workloads_with_reverted_config]
+    if is_below_final_bound(service.store_reading):
+        # A migration refuses that store, and its repair needs a file for TimeLock on every node.
+        return refusals + _refuse_reverted_nodes(nodes, _REVERTED_ON_OLDER_STORE_ADVICE)
+    return refusals + _refuse_reverted_nodes(nodes)
 
 
 def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list[Refusal]:
@@ -353,6 +355,10 @@ def _refuse_embedded_on_restored_store(service: ServiceFacts) -> list[Refusal]:
 _REVERTED_ADVICE = (
     "Stop the node if it runs. Find what changed its configuration, and keep it from doing so again. Then migrate the "
     "service again: that run gives the node its file for TimeLock, and starts it."
+)
+_REVERTED_ON_OLDER_STORE_ADVICE = (
+    "Stop the node if it runs. The store is an older copy, so no migration can correct the node's file. By hand, give "
+    f"the node the file with the settings for TimeLock again. The status then prints the store's repair. {ASK_STATUS}"
 )
 _RESTORED_BACKUP_ADVICE = (
     "Stop it now if it runs, and do not start it: the store is an older copy, and its bound may be below TimeLock's "
