@@ -11,6 +11,8 @@ minor_changes:
   - >-
     plan - for a service that was never rehearsed, it prints the command of the rehearsal before that of the migration.
   - >-
+    plan - with ``--diff``, only the diff stands above the recap. The plan itself is printed once, below it.
+  - >-
     progress - in a file, a wait gets a line after 5 s and then every 15 s. It names an unavailable store, and has the
     limits of workloads and of TimeLock's servers.
 bugfixes:
@@ -18,6 +20,7 @@ bugfixes:
     plan - the expected run left out ``timelock_steady_seconds``. The printed time now has it, and ``run_seconds`` has
     the wait between the first wave and the second.
   - >-
-    The report's "Took" is the time from "Began" to "Ended". It was that of the steps alone, which it still shows.
+    The report's "Took" is the time from "Began" to "Ended". It was the time without the last check, which the report
+    now shows beside it.
   - >-
     rehearse - the result has the outage that later plans expect, and says why it differs from the rehearsal's own.

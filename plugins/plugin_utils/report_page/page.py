@@ -62,12 +62,14 @@ def page(report: dict) -> str:
         for number, (name, service) in enumerate(told.items(), 1)
     ]
     taken = [step for service in services for step in service["end"]["steps"]]
+    began = min((step["began"] for step in taken), default=None)
     interrupted = [service["end"].get("interrupted") for service in services if service["end"]["failure"]]
     return environment.get_template("page.html.j2").render(
         report=report,
         services=services,
-        began=min((step["began"] for step in taken), default=None),
-        took=_took(taken, report["ended"], report["expected"]),
+        began=began,
+        took=began and _describe_whole_time(began, report["ended"]),
+        steps_took=began and _describe_time_of_steps(taken, report["expected"]),
         headline=_headline([service["end"] for service in services], report["playbook"]),
         was_interrupted=any(interrupted),
         has_cause=not (interrupted and all(interrupted)),
@@ -81,13 +83,15 @@ def _add_paths_to_text(value: object) -> object:
     return add_manual_paths(str(value)) if is_plain_text else value
 
 
-def _took(taken: list, ended: str, expected: dict | None) -> str | None:
-    """The time from the first step to the end of the run, and the part of it that the plan has estimated."""
-    if not taken:
-        return None
-    began = min(datetime.fromisoformat(step["began"]) for step in taken)
-    whole = format_duration((datetime.fromisoformat(ended) - began).total_seconds())
-    took = f"{whole}, of which the steps {format_duration(get_elapsed_seconds(taken))}"
+def _describe_whole_time(began: str, ended: str) -> str:
+    """Return the difference of the two times as the page shows them, which is without fractions of a second."""
+    first, last = (datetime.fromisoformat(time).replace(microsecond=0) for time in (began, ended))
+    return format_duration((last - first).total_seconds())
+
+
+def _describe_time_of_steps(taken: list, expected: dict | None) -> str:
+    """Return how long the steps took, without the last check. That is the time which the plan has estimated."""
+    took = format_duration(get_elapsed_seconds(taken))
     return f"{took} (expected {format_duration(expected['run_seconds'])})" if expected else took
 
 
@@ -95,12 +99,16 @@ def _headline(ends: list, playbook: str) -> str:
     """Count as done only the services that have ended well, and name how the others have ended."""
     counts = Counter(map(_name_outcome, ends))
     if playbook in _WAYS_OUT or ONLINE_REPAIR.outcome in counts:
-        return ", ".join(f"{count} {what}" for what, count in counts.items())
+        return ", ".join(f"{count} {_name_services(count)} {what}" for what, count in counts.items())
     goal = describe_outcome(_OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome))
     done = counts.pop(goal, 0)
-    noun = "service" if len(ends) == 1 else "services"
     share = f"{done} of {len(ends)}" if counts else str(done)
-    return ", ".join([f"{share} {noun} {goal}", *(f"{count} {what}" for what, count in counts.items())])
+    others = [f"{count} {what}" for what, count in counts.items()]
+    return ", ".join([f"{share} {_name_services(len(ends))} {goal}", *others])
+
+
+def _name_services(count: int) -> str:
+    return "service" if count == 1 else "services"
 
 
 def _name_outcome(end: dict) -> str:

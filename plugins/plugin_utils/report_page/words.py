@@ -106,7 +106,15 @@ def in_short(service: Reported) -> str:
         return "The run ended before it came to this service. Nothing was touched."
     if not end["steps"]:
         return "What was done is not known." if end["unchecked"] else "Nothing was touched."
-    return " ".join([*_of_offline(service), *_of_numbers(service), *_of_the_end(service)])
+    return " ".join([*_of_offline(service), *_of_numbers(service), *_of_the_end(service), *_of_test_of_hold(end)])
+
+
+def _of_test_of_hold(end: dict) -> list[str]:
+    """Why the outage of a rehearsal is longer than the one that later plans give."""
+    was_tested = any(step["step"] == "try_hold" for step in end["steps"])
+    if not was_tested or end["outcome"] != REHEARSAL.outcome:
+        return []
+    return ["The outage includes the test of the hold. A migration omits that test, and so does a plan's estimate."]
 
 
 def _of_offline(service: Reported) -> list:
@@ -232,7 +240,7 @@ def noted(service: Reported) -> list:
         notes += [
             one.found for one in service.plan.notes_as_findings if one.kind is NOTE and one.concerns == NODE_REACH
         ]
-    return list(dict.fromkeys(notes))
+    return list(dict.fromkeys(f"{note.rstrip('.')}." for note in notes))
 
 
 def facts(service: Reported, way_back: bool) -> list:

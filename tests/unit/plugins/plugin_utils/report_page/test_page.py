@@ -234,6 +234,28 @@ def test_the_page_of_an_interrupted_run_says_so_and_not_that_the_service_is_not_
     assert "1 interrupted" in text and "is not migrated" not in text
 
 
+def test_the_time_that_a_run_took_is_the_difference_of_the_times_that_its_page_shows(tmp_path):
+    document = {**report(tmp_path), "ended": runs._time(50.0)}
+    document["services"]["orders"]["end"]["steps"][0]["began"] = runs._time(0.9)
+    assert re.search(r"18:05:00 UTC Ended \S+ 18:05:50 UTC Took 50 s", Page(page(document)).text)
+
+
+def test_the_page_of_an_interrupted_run_gives_no_duration_since_its_end_is_not_known(tmp_path):
+    text = text_of(tmp_path, UNTIL_INVALIDATE, runs.end(outcome="failed", failure=RESTS, interrupted=True))
+    assert re.search(r"Last seen \S+ \S+ UTC By ", text)
+
+
+def test_the_page_of_a_resumed_run_is_headed_as_that_of_a_migration(tmp_path):
+    assert "1 service migrated" in text_of(tmp_path, None, runs.end(), _plan_of("migrate"), "resume.yml")
+
+
+def test_the_page_of_a_rehearsal_says_why_a_plan_expects_a_shorter_outage(tmp_path):
+    reason = "The outage includes the test of the hold."
+    lines = [{**line, "step": "try_hold"} if line["step"] == "fast_forward" else line for line in runs.lines()]
+    assert reason in text_of(tmp_path, lines, runs.end(outcome="rehearsed"), _plan_of("rehearse"), "rehearse.yml")
+    assert reason not in text_of(tmp_path)
+
+
 def test_a_page_gives_the_path_of_the_manuals_page_and_the_json_does_not(tmp_path):
     failure = {**RESTS, "msg": "See 'Nodes stay held' in the manual."}
     end = runs.end(outcome="failed", failure=failure)
