@@ -204,10 +204,9 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     if request.rehearsal or (starts_none and has_workload and not service.record.has_unfinished_run):
         code = _WORKLOAD_CODE if has_workload else SECOND_SERVICE_CODE
         return [Refusal(code, reason, scale or _advise_stop(nodes), ELECTION)]
-    held = f" If the migration fails, {', '.join(left_out)} stays held." if left_out else ""
-    return [
-        build_note(f"{reason}{held} The run goes on. Timestamps may have gone back already: {_SEE_MANUAL.rstrip('.')}")
-    ]
+    held = f" If the migration fails, {', '.join(left_out)} will stay held." if left_out else ""
+    damage = f"timestamps may have gone back already: {_SEE_MANUAL.rstrip('.')}"
+    return [build_note(f"{reason}{held} This alone does not stop a run, but {damage}")]
 
 
 def advise_scaling(nodes: Sequence[Node]) -> str | None:

@@ -149,7 +149,8 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
             release_service_lock(caller, context, build_ending(context, REPAIR_FAILED))
         elif context.procedure.keeps_namespace:
             if inputs.plan.absent and state == RESTORE:
-                outcome.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
+                absent = ", ".join(inputs.plan.absent)
+                outcome.words = f"no node that served was stopped, since {absent} could not be reached or written to"
                 outcome.words_if_serving = None
             if state == RESTORE:
                 release_service_lock(caller, context, build_ending(context, outcome.words))
