@@ -193,7 +193,7 @@ def _find_alternative(simulation):
     """Return the last command that the status offers beside its first; nothing if it has no other."""
     simulation.type(STATUS)
     offers = [offer for offer in simulation.screen.offers[1:] if offer.is_a_run and not offer.needs_a_fix]
-    return offers[-1].command.replace("=NUMBER", f"={_find_safe_number(simulation.world)}") if offers else ""
+    return _fill_in_number(offers[-1].command, simulation.world) if offers else ""
 
 
 def _no_events(_run, _call):
@@ -275,11 +275,12 @@ def _choose_command(simulation, offers):
         simulation.note_manual_step("correct timelock_server_urls.")
         world.servers = servers_in_file
     for offer in offers:
-        command = offer.command.replace("=NUMBER", f"={_find_safe_number(world)}")
+        command = _fill_in_number(offer.command, world)
         if not offer.needs_a_fix:
             return command
         if "timelock_accept_unproven" in text and "repair" in command:
             return f"{command} -e timelock_accept_unproven=checked"
+    adoption = " -e timelock_adopt_namespace=true" if "timelock-namespace-used" in text else ""
     if "Bring the node into service first" in text:
         simulation.note_manual_step("Bring the node into service first.")
         for host in world.hosts:
@@ -287,8 +288,14 @@ def _choose_command(simulation, offers):
     elif re.search("embedded file again|previous file|give the node the file with", text):
         _give_files_of_last_run(simulation)
     elif offers:
-        return offers[0].command + " -e timelock_adopt_namespace=true" * ("timelock-namespace-used" in text)
+        return _fill_in_number(offers[0].command, world) + adoption
+    elif adoption and "Then migrate the service again" in text:
+        return "migrate.yml" + adoption
     return None
+
+
+def _fill_in_number(command, world):
+    return command.replace("=NUMBER", f"={_find_safe_number(world)}")
 
 
 def _find_safe_number(world):
