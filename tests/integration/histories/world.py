@@ -306,7 +306,8 @@ class World:
         """The service's namespace by its record, or else the one that was used last."""
         if not self.has_true_record:
             return self.last_namespace
-        return (self.record.document if self.record else {}).get("namespace", SERVICE)
+        recorded = (self.record.document if self.record else {}).get("namespace", SERVICE)
+        return recorded or self.last_namespace  # A raise empties that of a record which may be another installation's.
 
     @property
     def has_second_service(self):
