@@ -134,6 +134,7 @@ def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
         "refusals": service.plan.refusals,
         "accepted": words.accepted(service),
         "noted": words.noted(service),
+        "basis_of_proofs": words.list_basis_of_proofs(service),
         "facts": words.facts(service, way_back),
         "key_numbers": words.key_numbers(service, way_back),
         "outage": _outage(service),

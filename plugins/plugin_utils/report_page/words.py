@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ...module_utils.findings import ACCEPTED, NODE_REACH, NOTE
+from ...module_utils.findings import ACCEPTED, NODE_REACH, NOTE, PROOF_BASIS
 from ...module_utils.identity import Identity
 from ...module_utils.planning.action_plan import RENAME, REPAIRS, ROLL_BACK, RUN_ACTIONS
 from ...module_utils.planning.nodes import HELD
@@ -240,6 +240,19 @@ def noted(service: Reported) -> list:
         notes += [
             one.found for one in service.plan.notes_as_findings if one.kind is NOTE and one.concerns == NODE_REACH
         ]
+    return _as_distinct_sentences(notes)
+
+
+def list_basis_of_proofs(service: Reported) -> list[str]:
+    """The plan's notes on what the run's proofs rest on or leave out. No later reading repeats most of them."""
+    if not service.end["steps"]:
+        return []
+    notes = [one.found for one in service.plan.notes_as_findings if one.kind is NOTE and one.concerns == PROOF_BASIS]
+    still_noted = noted(service)
+    return [sentence for sentence in _as_distinct_sentences(notes) if sentence not in still_noted]
+
+
+def _as_distinct_sentences(notes: list[str]) -> list[str]:
     return list(dict.fromkeys(f"{note.rstrip('.')}." for note in notes))
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ...findings import Finding, build_note, build_unchecked_note
+from ...findings import PROOF_BASIS, Finding, build_note, build_unchecked_note
 from ...gate.missing_nodes import count_nodes
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
@@ -113,7 +113,7 @@ def note_harmless_config_keys(service: ServiceFacts, _action_plan: ActionPlan) -
         "No action is needed if that key changes neither the store nor the namespace"
         for key, names in names_by_key.items()
     ]
-    return [build_note(text) for text in (*harmless, *remarks)]
+    return [*(build_note(text, PROOF_BASIS) for text in harmless), *(build_note(text) for text in remarks)]
 
 
 def check_inventory_has_all_leaders(service: ServiceFacts, action_plan: ActionPlan) -> Findings:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from ...findings import ELECTION, build_note, build_unchecked_note
+from ...findings import ELECTION, PROOF_BASIS, build_note, build_unchecked_note
 from ...gate.election import choose_one_election, judge_election
 from ...gate.second_service import SECOND_SERVICE_CODE
 from ...readings import NOT_READ
@@ -206,7 +206,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
         return [Refusal(code, reason, scale or _advise_stop(nodes), ELECTION)]
     held = f" If the migration fails, {', '.join(left_out)} will stay held." if left_out else ""
     damage = f"timestamps may have gone back already: {_SEE_MANUAL.rstrip('.')}"
-    return [build_note(f"{reason}{held} This alone does not stop a run, but {damage}")]
+    return [build_note(f"{reason}{held} This alone does not stop a run, but {damage}", PROOF_BASIS)]
 
 
 def advise_scaling(nodes: Sequence[Node]) -> str | None:

@@ -7,12 +7,12 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import NOTE, Finding, build_note
+from ...findings import NOTE, PROOF_BASIS, Finding, build_note
 from ...gate.numbers import check_bound_is_highest, covers
 from ...printable import printable
 from ...readings import KnownNumbers
 from ...refusal import Refusal
-from ...stores.interface import BOUND_CHANGE, FROZEN_BOUND, THE_STORE, WAY_BACK
+from ...stores.interface import BOUND_CHANGE, FROZEN_BOUND, IDLE_SESSIONS, THE_STORE, WAY_BACK
 from ..action_plan import ActionPlan
 from ..closed_store_punches import is_from_waiting_node
 from ..facts import Findings, ServiceFacts
@@ -118,7 +118,7 @@ def check_run_state_writes_are_durable(service: ServiceFacts, action_plan: Actio
         return []
     is_urgent = service.record.has_unfinished_run or service.request.procedure.reactivates_bound
     refusal = Refusal.from_data({**risk, "code": "kvs-record-at-risk"})
-    return [build_note(f"{refusal.found} {refusal.do}") if is_urgent else refusal]
+    return [build_note(f"{refusal.found} {refusal.do}", PROOF_BASIS) if is_urgent else refusal]
 
 
 def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -142,7 +142,8 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
         elif concerned or finding.concerns == THE_STORE:
             before = _ROLLBACK_WARNING if procedure.starts_embedded else ""
             text = printable(f"{before if of_rollback else ''}{finding.found} {finding.do}")
-            findings.append(Finding("", text, kind=NOTE if finding.is_refusal else finding.kind))
+            concerns = PROOF_BASIS if finding.concerns in (BOUND_CHANGE, IDLE_SESSIONS) else ""
+            findings.append(Finding("", text, kind=NOTE if finding.is_refusal else finding.kind, concerns=concerns))
     return findings
 
 

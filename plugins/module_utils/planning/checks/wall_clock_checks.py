@@ -19,7 +19,7 @@ from operator import itemgetter
 from ...bound import BUFFER
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
-from ...findings import STORE_USE, WHOLE_FLEET, build_note, build_unchecked_note
+from ...findings import PROOF_BASIS, STORE_USE, WHOLE_FLEET, build_note, build_unchecked_note
 from ...gate.second_service import SECOND_SERVICE_CODE
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
@@ -225,7 +225,10 @@ def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Fi
     if messages:
         return [Refusal("timestamps-went-back", " ".join(messages))]
     do = "Check which table the service uses. If this run reads the wrong one, correct atlasdb_kvs_overrides"
-    return [build_note(f"run {run['run_id']} used another timestamp table: {run['table']}. {do}") for run in elsewhere]
+    return [
+        build_note(f"run {run['run_id']} used another timestamp table: {run['table']}. {do}", PROOF_BASIS)
+        for run in elsewhere
+    ]
 
 
 def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTimestamp, PunchedTimestamp] | None:

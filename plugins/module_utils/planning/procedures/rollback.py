@@ -12,7 +12,7 @@ from dataclasses import replace
 from ...bound import ACTIVE, out_of_range, parse_number
 from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
-from ...findings import build_accepted_risk_note, build_note
+from ...findings import PROOF_BASIS, build_accepted_risk_note, build_note
 from ...gate.numbers import is_above, list_not_below
 from ...readings import KnownNumbers
 from ...refusal import Refusal
@@ -323,7 +323,7 @@ def _number(service: ServiceFacts) -> list:
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
         known = f"no node has used TimeLock, so the highest timestamp is known: at most {number - 1}"
-        return [build_note(f"{known}. No action is needed")]
+        return [build_note(f"{known}. No action is needed", PROOF_BASIS)]
     return [build_accepted_risk_note("timelock_lost", f"TimeLock never issued a timestamp above {number}")]
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from itertools import chain
 
 from ...addresses import AddressSet, split
-from ...findings import Finding, build_note
+from ...findings import PROOF_BASIS, Finding, build_note
 from ...refusal import Refusal
 from ...stores.clients.messages import (
     TABLE_LOCK_ADVICE,
@@ -134,7 +134,8 @@ def note_ignored_sessions(service: ServiceFacts, action_plan: ActionPlan) -> lis
         messages.append(
             f"the check for other clients ignores connections from {', '.join(known)} (timelock_kvs_known_clients)"
         )
-    return [build_note(f"{text}. No action is needed, unless an AtlasDB client is among them") for text in messages]
+    do = "No action is needed, unless an AtlasDB client is among them"
+    return [build_note(f"{text}. {do}", PROOF_BASIS) for text in messages]
 
 
 def _will_stop_postgres_service(service: ServiceFacts, action_plan: ActionPlan) -> bool:

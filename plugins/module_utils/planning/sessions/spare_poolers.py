@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ...addresses import joined, split
-from ...findings import NO_ANSWER, WHOLE_FLEET, Finding, build_note, build_unchecked_note
+from ...findings import NO_ANSWER, PROOF_BASIS, WHOLE_FLEET, Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...route import get_current_route
 from ...stores.clients.pgbouncer import PgBouncerConnections
@@ -291,7 +291,7 @@ def note_checks_of_unused_poolers(service: ServiceFacts, action_plan: ActionPlan
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
     checked = f"the run also checks the pooler {abbreviate_names(asked)} for clients. No action is needed"
-    notes = [build_note(checked)] if asked else []
+    notes = [build_note(checked, PROOF_BASIS)] if asked else []
     if unasked:
         fence = ", or use a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence_old_login else ""
         notes.append(

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from typing import Mapping
 
 from ...addresses import AddressSet, Endpoints, split
-from ...findings import Finding, build_note, build_unchecked_note
+from ...findings import PROOF_BASIS, Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...stores.clients.poolers import POOLER_GROUP, collect_pooler_ports, exclude_unused_poolers, is_loopback
 from ...stores.clients.sessions import HOSTS, NODES, STORE, View, list_unconfirmed_gaps, strangers
@@ -175,7 +175,7 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
     pooler = exclude_unused_poolers(service.store["view"].get("pooler"))
     if not pooler:
         found = "the nodes reach the database through NAT or a proxy. The run still sees their sessions: nothing to do"
-        return [build_note(found)]
+        return [build_note(found, PROOF_BASIS)]
     if "consoles" in pooler:
         check = f"The run checks its list of clients at {', '.join(pooler['consoles'])}. No action is needed"
     elif pooler["ports"]:
@@ -187,7 +187,7 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
             "The run cannot see its clients, and checks only that the namespace stays idle for timelock_idle_seconds."
             f" For a full check, put the pooler's hosts into the group {POOLER_GROUP}"
         )
-    return [build_note(f"the nodes use a connection pooler. {check}")]
+    return [build_note(f"the nodes use a connection pooler. {check}", PROOF_BASIS)]
 
 
 def _note_unchecked_pooler(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:

@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page import charts, words
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page import page
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 EMPTY = ("meta", "br", "img", "rect", "path", "circle", "line")
@@ -214,6 +215,17 @@ def test_a_page_has_the_notes_that_hold_at_the_end_and_not_those_of_the_plan(tmp
     plan = _plan_of("migrate", notes=["Until you migrate, keep the nodes' embedded files"])
     text = text_of(tmp_path, None, runs.end(notes=["1 of 3 servers does not answer"]), plan)
     assert "1 of 3 servers does not answer" in text and "Until you migrate" not in text
+
+
+def test_a_page_says_which_sessions_and_keys_the_proofs_have_ignored(tmp_path):
+    nodes = fleets.three()
+    for node in nodes:
+        node["look"]["config"]["harmless_keys"] = ["atlasdb.odd"]
+    store = fleets.store(ignore=[{"user": "monitor", "application": ""}])
+    plan = {**fleets.plan(nodes, store), "run_id": runs.RUN_ID}
+    text = text_of(tmp_path, None, runs.end(notes=[]), plan)
+    assert "the check for other clients ignores [{user: 'monitor'" in text
+    assert "atlasdb_config_harmless_keys lists it" in text
 
 
 def test_a_rollback_that_has_failed_is_not_headed_as_done(tmp_path):
