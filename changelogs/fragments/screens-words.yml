@@ -10,9 +10,8 @@ minor_changes:
 bugfixes:
   - >-
     The report shows the notes that hold at the end of the run (the new key ``notes`` of ``end``), and of the plan's
-    notes only those on what the run's proofs rest on or leave out, such as ignored sessions.
-    Its heading no longer counts a service that has failed as migrated or rolled back, and names an interrupted
-    run as such.
+    notes only those on what the run's proofs rest on or leave out, such as ignored sessions. Its heading no longer
+    counts a service that has failed as migrated or rolled back, and names an interrupted run as such.
   - >-
     A failure names its step by the title that the run has shown, and says which nodes do not serve, where it called
     them missing.

@@ -20,7 +20,7 @@ bugfixes:
     plan - the expected run left out ``timelock_steady_seconds``. The printed time now has it, and ``run_seconds`` has
     the wait between the first wave and the second.
   - >-
-    The report's "Took" is the time from "Began" to "Ended". It was the time without the last check, which the report
-    now shows beside it.
+    The report's "Took" is the time from "Began" to "Ended". It was that of the steps alone, which the report now
+    shows beside it.
   - >-
     rehearse - the result has the outage that later plans expect, and says why it differs from the rehearsal's own.
