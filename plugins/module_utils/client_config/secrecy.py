@@ -71,6 +71,8 @@ _URL_THAT_GRANTS_ACCESS = re.compile(r"://[^\s/]*@|://[^\s:]*hook")
 _URL_WITH_PATH = re.compile(r"://[^\s/?]*[/?]\S")
 _PASSPHRASE = re.compile(r"[a-z]{4,}(?:[- ][a-z]{4,}){3,}")
 _PASSWORD_WITH_SIGNS = re.compile(r"(?=.*[A-Za-z]{3})(?=.*[!#$%&?@^])[^\s/{\\(\[]{8,}")
+_NUMBERED_WORDS = re.compile(r"(?:[a-z]{3,}\d{1,3})+")
+"""As in the name of a machine, such as lon1app02."""
 _HOST_NAME = re.compile(r"[a-z0-9.-]+(?::\d{1,5})?")
 _MAIL_ADDRESS = re.compile(r"[\w.+-]+@[\w-]+(?:\.[\w-]+)+")
 
@@ -127,7 +129,7 @@ def _read_key(key: str) -> tuple[str, bool]:
 
 
 def _is_random(run: str) -> bool:
-    if run.isalpha() and len(run) < _MIN_TOKEN_LENGTH:
+    if len(run) < _MIN_TOKEN_LENGTH and (run.isalpha() or _NUMBERED_WORDS.fullmatch(run)):
         return False
     words = _WORD.findall(run)
     if len(run) < _MIN_MEAN_WORD_LENGTH * len(words) or any(len(word) > _MAX_WORD_LENGTH for word in words):
@@ -141,7 +143,7 @@ def _is_random(run: str) -> bool:
 
 
 def _is_short_name(value: str) -> bool:
-    """Return whether ``value`` may name a machine or the like, as lon1app02 does, although it looks random."""
+    """Return whether ``value`` may name a machine or the like, as db1prod2x does, although it looks random."""
     has_long_run = any(len(run) >= _MIN_TOKEN_LENGTH for run in _RUN_OF_LETTERS_AND_DIGITS.findall(value))
     return bool(_HOST_NAME.fullmatch(value)) and not has_long_run
 

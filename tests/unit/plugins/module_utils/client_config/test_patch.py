@@ -135,7 +135,9 @@ def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_pa
         assert "hunter" not in shown + patch_of(tmp_path, *texts) and "gatherer" not in shown
 
 
-@pytest.mark.parametrize("comment", ["All that orders_2-1 stores.", "TODO: ask ops first", "See https://wiki.test/ha"])
+@pytest.mark.parametrize(
+    "comment", ["All that orders_2-1 stores.", "TODO: ask ops first", "See https://wiki.test/ha", "Moved to fra2app07."]
+)
 def test_a_comment_in_prose_beside_a_change_keeps_no_patch_from_applying(tmp_path, comment):
     old = f"atlasdb:\n  # {comment}\n{STORE}  a: 1\n{LEADER}# {comment}\nb: 1\n"
     new = old.replace(LEADER, "").replace("atlasdb:\n", "atlasdb:\n  timelock: {}\n")
@@ -157,7 +159,7 @@ ORDINARY_NEIGHBOURS = (
     "session: stateless\n",
     "signature: SHA256withRSA\n",
     "heap: -Xmx2048m\n",
-    "backupHost: lon1app02.example.test:8443\n",
+    "backupHost: db1prod2x.example.test:8443\n",
     "service: order-history-export-worker\n",
     "engine: postgres12\n",
 )
