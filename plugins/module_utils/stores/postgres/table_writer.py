@@ -10,7 +10,8 @@ who builds an index on somebody else's table: the index's expression runs as the
 its role nor leave anything behind in the session. So the write is the expression of an index on a temporary table.
 
 The plainer ways do not confine. Code undoes SET ROLE with RESET ROLE. From a SECURITY DEFINER function it can leave a
-deferred trigger or a held cursor, which runs at the commit with the rights of the login.
+deferred trigger or a held cursor, which runs at the commit with the rights of the login. PostgreSQL has
+rejected both in a restricted operation since its minor releases of November 2020 (CVE-2020-25695).
 """
 
 from __future__ import annotations
@@ -100,7 +101,7 @@ def check_writer(cursor: Cursor, schema: str | None, table: str) -> list[Finding
         return []
     found = f"A run writes to {schema}.{table}, if only as a test. That runs {writer.code}."
     if writer.role:
-        found += f" The run makes the write as the role {writer.role}, so that code gains no rights."
+        found += f" The run makes the write as the role {writer.role}, and not as its own login."
         return [Finding("", found, "No action is needed.", NOTE, ANY_RUN)]
     found += f" Another role can change that code, and it runs as the login {cursor.connection.info.user}."
     return [Finding("", found, "Before the run, read that code, or connect as the table's owner.", NOTE, ANY_RUN)]
