@@ -92,9 +92,11 @@ def restore(simulation, backups, has_read_runbook=False):
     world = simulation.world
     for host in world.hosts:
         host.client = None
+    last_repair = _get_number_of_repair(world) if world.was_restored else 0
     for part, backup in backups.items():
         simulation.story.append(f"Somebody restores {part} as of run {backup.runs}.")
         restore_part(world, part, backup)
+    simulation.has_lost_repair = last_repair > max(_get_number_of_repair(world), get_counter(world))
     world.was_restored = True
     world.is_rolled_back = False
     world.last_epoch_before_restore = max(host.epoch for host in world.hosts)
@@ -105,6 +107,10 @@ def restore(simulation, backups, has_read_runbook=False):
         _repair_as_runbook_demands(simulation)
     else:
         _forget_lost_timestamps(simulation)
+
+
+def _get_number_of_repair(world):
+    return int(world.record.document.get("numbers", {}).get("repair", 0)) if world.record else 0
 
 
 def _forget_lost_timestamps(simulation):
@@ -193,7 +199,7 @@ def _find_alternative(simulation):
     """Return the last command that the status offers beside its first; nothing if it has no other."""
     simulation.type(STATUS)
     offers = [offer for offer in simulation.screen.offers[1:] if offer.is_a_run and not offer.needs_a_fix]
-    return _fill_in_number(offers[-1].command, simulation.world) if offers else ""
+    return _fill_in_number(offers[-1].command, simulation) if offers else ""
 
 
 def _no_events(_run, _call):
@@ -217,7 +223,8 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
             _repair_own_store(simulation)
             continue
         is_wrong = bool(re.search(r"(?m)^orders +wrong", text))
-        if _would_repeat(world) and not (is_wrong or "timelock_repair_action" in text):
+        leads_above_all = "timelock_repair_action" in text or "timelock_lost" in text
+        if _would_repeat(world) and not (is_wrong or leads_above_all):
             raise Violation("the status is well while a start would repeat timestamps")
         if all(map(world.serves, world.hosts)) and not (is_wrong or offers or "kvs-identity" in text):
             return typed
@@ -230,6 +237,9 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
 def _type_run(simulation, command, events_at=_no_events, follows_held_files=False):
     """Type the ``command``, and the starts on its last screen. Then turn to the held files that it has left."""
     simulation.type(command, events_at)
+    if "fence-login" in simulation.screen.refused and "Enable it again" in simulation.screen.text:
+        simulation.note_manual_step("enable the login that a fence has disabled.")
+        enable_old_login(simulation.world)
     _type_printed_starts(simulation)
     if follows_held_files:
         follow_held_files(simulation)
@@ -275,7 +285,7 @@ def _choose_command(simulation, offers):
         simulation.note_manual_step("correct timelock_server_urls.")
         world.servers = servers_in_file
     for offer in offers:
-        command = _fill_in_number(offer.command, world)
+        command = _fill_in_number(offer.command, simulation)
         if not offer.needs_a_fix:
             return command
         if "timelock_accept_unproven" in text and "repair" in command:
@@ -285,17 +295,20 @@ def _choose_command(simulation, offers):
         simulation.note_manual_step("Bring the node into service first.")
         for host in world.hosts:
             world.start(host)
-    elif re.search("embedded file again|previous file|give the node the file with", text):
+    elif re.search("embedded file again|previous file|file that it had before|give the node the file with", text):
         _give_files_of_last_run(simulation)
     elif offers:
-        return _fill_in_number(offers[0].command, world) + adoption
+        return _fill_in_number(offers[0].command, simulation) + adoption
     elif adoption and "Then migrate the service again" in text:
         return "migrate.yml" + adoption
     return None
 
 
-def _fill_in_number(command, world):
-    return command.replace("=NUMBER", f"={_find_safe_number(world)}")
+def _fill_in_number(command, simulation):
+    """Give the ``command`` a safe number where it asks for one. The manual also demands one after a lost repair."""
+    if simulation.has_lost_repair and "timelock_repair_action" in command and "timelock_highest_issued" not in command:
+        command += " -e timelock_highest_issued=NUMBER"
+    return command.replace("=NUMBER", f"={_find_safe_number(simulation.world)}")
 
 
 def _find_safe_number(world):
@@ -375,6 +388,8 @@ class BackupDraw(Draw):
         self.simulation.type(chance.choice(_OF_UNFINISHED))
         if self.simulation.screen.refused and faults.is_unfinished(world):
             self.simulation.type("resume.yml")  # It was too late to abort.
+        elif command == "server_list.yml":
+            self.simulation.type(command)  # An abort leaves the nodes with two lists.
 
     def _draw_restore(self):
         chance = self._random

@@ -79,6 +79,8 @@ class Simulation:
         """How many of its "runs" were not of plan or status, and how many of those have "acted": they took the lock."""
         self.backups = {}
         """Copies of the world, by their names."""
+        self.has_lost_repair = False
+        """Whether a second restore has undone the jump of the first one's repair."""
         self.screen, self._typed, self._is_as_shown, self.wants_advice = Screen(), None, False, not history.is_hostile
 
     def begin(self, entries, migrated):
