@@ -110,11 +110,14 @@ def in_short(service: Reported) -> str:
 
 
 def _of_test_of_hold(end: dict) -> list[str]:
-    """Why the outage of a rehearsal is longer than the one that later plans give."""
+    """Why the outage of a rehearsal is not the one that later plans give."""
     was_tested = any(step["step"] == "try_hold" for step in end["steps"])
     if not was_tested or end["outcome"] != REHEARSAL.outcome:
         return []
-    return ["The outage includes the test of the hold. A migration omits that test, and so does a plan's estimate."]
+    return [
+        "The outage includes the test of the hold.",
+        "A plan's estimate for the migration omits that test, and counts until all nodes serve.",
+    ]
 
 
 def _of_offline(service: Reported) -> list:

@@ -225,7 +225,7 @@ def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan
     for name, service in told.report["services"].items():
         assert not [target for target in told.calls if name in target]
         assert service["end"]["ts"] and service["end"]["outage_seconds"]
-        assert re.search(rf"{name}: rehearsed at \S+, with an outage of [\d.]+ s without the test of", planned)
+        assert re.search(rf"{name}: rehearsed at \S+, estimate: [\d.]+ s until all nodes serve", planned)
 
 
 def test_a_limit_to_one_service_migrates_that_one_alone(story):

@@ -50,12 +50,15 @@ def _describe_estimate_from_rehearsal(before: ServicePlan, now: ServicePlan | No
     if now is None or not now.rehearsed or now.rehearsed == before.rehearsed:
         return ""
     outage = now.rehearsed["outage_seconds"]
-    return "" if outage is None else f" ({describe_rehearsed_outage(outage)}, which a migration omits)"
+    return "" if outage is None else f" (estimate for a migration: {describe_rehearsed_outage(outage)})"
 
 
 def describe_rehearsed_outage(seconds: float) -> str:
-    """Return the outage that a rehearsal has recorded, with the reason why it is not the rehearsal's own."""
-    return f"{seconds} s without the test of the hold"
+    """Return the estimate that a rehearsal has recorded, with both reasons why it is not the rehearsal's own outage.
+
+    That outage ends as soon as the service issues timestamps, which may be before the last node serves.
+    """
+    return f"{seconds} s until all nodes serve, without the test of the hold"
 
 
 def _describe_ongoing_outage(stops: Mapping[str, str], now: ServicePlan | None) -> str:

@@ -134,4 +134,4 @@ def format_rehearsal_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
 
 def _describe_rehearsal_outage(rehearsed: RehearsalTimings) -> str:
     outage = rehearsed["outage_seconds"]
-    return "one node at a time" if outage is None else f"with an outage of {describe_rehearsed_outage(outage)}"
+    return "one node at a time" if outage is None else f"estimate: {describe_rehearsed_outage(outage)}"

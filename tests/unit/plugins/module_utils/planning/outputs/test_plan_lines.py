@@ -149,7 +149,7 @@ def test_a_plan_prints_a_rehearsal_first_for_the_services_that_had_none_unless_a
 def test_a_rehearsal_ends_with_the_outage_that_the_next_plan_has_and_says_why_its_own_differs():
     end = {"node_times": {}, "outage_seconds": 20.8, "expected_seconds": None, "window_seconds": None}
     rehearsed = service(rehearsed=REHEARSED)
-    estimate = "18.1 s without the test of the hold"
-    assert describe_downtime(service(), end, rehearsed) == f"outage 20.8 s ({estimate}, which a migration omits)"
+    estimate = "18.1 s until all nodes serve, without the test of the hold"
+    assert describe_downtime(service(), end, rehearsed) == f"outage 20.8 s (estimate for a migration: {estimate})"
     assert estimate in format_rehearsal_lines({"orders": rehearsed})[0]
     assert describe_downtime(rehearsed, end, rehearsed) == "outage 20.8 s", "a later run"
