@@ -23,19 +23,20 @@ The inventory and the controller:
     If a host and a group have the same name, `--limit` selects only the host. Rename one of them, or list every node.
   inventory-node-missing:
     - cause: |
-        The leader block in the service's configuration lists more nodes than the inventory has. The run could not stop
-        the missing node, which would keep issuing timestamps. A rollback checks the leader block that the nodes are
-        about to get. If a placeholder hides the list of leaders, the plan compares the inventory with `quorumSize`
-        instead.
+        The block `leader` in the service's configuration, which lists all its embedded nodes, has more nodes than the
+        inventory. The run could not stop the missing node, which would keep issuing timestamps. A rollback checks the
+        leader block that the nodes are about to get. If a placeholder hides the list of leaders, the plan compares the
+        inventory with the block's `quorumSize` instead.
     - cause: |
-        All embedded nodes of the inventory are running, but they are too few to elect a leader.
+        All embedded nodes of the inventory are running, but they are too few to elect a leader, the node that issues
+        the timestamps.
       do: |
         Bring the missing nodes back, and add them to the group. If they are gone for good, see
         [Change the leader blocks](leader-blocks.md#change-the-leader-blocks).
   inventory-node-shared: |
-    Two nodes on one host share something that a run changes: a configuration file, a unit, a pid file, a command, or a
-    block of a runtime file. Migrating one node would affect the other. See [two services on one
-    machine](setups/two-services.md).
+    Two nodes on one host share something that a run changes: a configuration file, a unit, a pid file, a command, or an
+    AtlasDB block in the file `atlasdb_runtime_config_path`. Migrating one node would affect the other. See [two
+    services on one machine](setups/two-services.md).
   inventory-vars-disagree:
     - cause: |
         The nodes of one service have different values for a variable that applies to the whole service. Or a host is in
@@ -97,8 +98,8 @@ The nodes' configuration:
         The run cannot read a node's configuration file, or the copy of it that an earlier run saved. The code also
         appears if the inventory names a backup of the file, such as `install.yml.bak`.
     - cause: |
-        A rollback cannot restore the nodes' leader block, because no node has a saved copy of its embedded
-        configuration.
+        A rollback cannot give the nodes their block `leader` again, with which they elect the node that issues
+        timestamps, because no node has a saved copy of its embedded configuration.
       do: |
         Follow the message, and see [Back to embedded timestamps](afterwards.md#back-to-embedded-timestamps).
   config-invalid:
@@ -123,7 +124,8 @@ The nodes' configuration:
     - cause: |
         The nodes of one service differ in their namespace, in their store, or in where they get their timestamps.
     - cause: |
-        The nodes differ because they really belong to different services.
+        The inventory lists nodes as one service, but their files differ because they really belong to different
+        services.
       do: |
         Correct `atlasdb_service_name` in the inventory, and change no file.
     - cause: |
@@ -224,15 +226,15 @@ The nodes' configuration:
         Correct its password or type, or convert it as the message shows.
   config-rewritten: |
     When the node started, it generated its configuration file again, usually from a template. That undid the run's
-    change. The run stops such a node even if it serves, and writes the right file again. Do not start the node by hand
-    until you have fixed the cause.
+    change. The run stops such a node even if it is working, and writes the right file again. Do not start the node by
+    hand until you have fixed the cause.
   hold-impossible:
     - cause: |
         The run holds a node by replacing its configuration file, but that would not keep this node from starting. The
         file is a link or a mount, or the service reads another copy of it, as in a [container](setups/containers.md).
     - cause: |
         While a node was held, somebody rewrote its configuration file, or removed the file `.NAME.timelock-held` beside
-        it.
+        it, which marks the hold.
       do: |
         Pause whatever did that, and see [Nodes stay held](runbook.md#nodes-stay-held).
     - cause: |
@@ -266,9 +268,9 @@ Where timestamps come from:
         Start no node by hand. Run `status`, and do what it says.
   config-other-timelock:
     - cause: |
-        A node's configuration has other TimeLock servers or TLS settings than the inventory. If the two lists name
-        different clusters, their counters differ too. If the cluster in the node's file is gone for good, see [TimeLock
-        is lost](repairs.md#timelock-is-lost).
+        A node's configuration has other TimeLock servers or TLS settings than the inventory. If the two name different
+        clusters, a timestamp from one says nothing about the other's counter. If the cluster in the node's file is gone
+        for good, see [TimeLock is lost](repairs.md#timelock-is-lost).
     - cause: |
         The node's list of TimeLock servers differs from the inventory's, but the two have a server in common. They mean
         the same cluster, so the difference is harmless.
@@ -282,14 +284,15 @@ Where timestamps come from:
         A node has another namespace than the one that the last run recorded for the service.
       do: |
         Stop the node at once, give it the recorded namespace, and see [Timestamps went
-        back](wrong-state.md#timestamps-went-back). If the store has lost the node's last run, as after a restore, check
-        your reports for a rename that it has lost too.
+        back](wrong-state.md#timestamps-went-back). The recorded namespace may be out of date if the database was
+        restored from a backup that is older than the node's last run. So look in your reports for a rename after the
+        backup, before you change the node's namespace.
   config-drifted: |
     A migrated node has an older configuration file again, usually because configuration management has brought it back.
     The node will not serve after its next start.
 
-    In two cases the node would serve, and repeat timestamps: if the store is an old copy, or if the file has the
-    namespace from before a rename. See [Status says wrong](wrong-state.md#status-says-wrong).
+    In two cases a node with an older file would serve, and repeat timestamps: if the store is an old copy, or if the
+    file has the namespace from before a rename. See [Status says wrong](wrong-state.md#status-says-wrong).
   invalidated-after-rollback: |
     The service was rolled back and has not been migrated since, but its store is invalidated. A node that started with
     a configuration for TimeLock may have invalidated it, while the other nodes still served with embedded timestamps.
@@ -299,7 +302,8 @@ Where timestamps come from:
         more timestamps from memory.
     - cause: |
         The store is invalidated and the node's file is for TimeLock, but the node has not been restarted since it got
-        that file. If the node reaches TimeLock through a proxy, merely touching the file gives the same message.
+        that file. If the node reaches TimeLock through a proxy, this can be a false alarm: a newer modification time of
+        the file is then enough to cause it.
       do: |
         Stop the node now, and check that its process is gone. Then run `status`, which says whether you may start it.
     - cause: |
@@ -330,22 +334,23 @@ Where timestamps come from:
     Every node is configured for TimeLock, but the store is not invalidated, so an embedded node could start. Somebody
     restored a backup, rolled back by hand, or changed only the nodes' configuration.
   timestamps-went-back: |
-    The service's clients write a timestamp to the store every minute, and one of these was smaller than an earlier one.
+    The service's nodes write a timestamp to the store every minute, and one of these was smaller than an earlier one.
     If you ran the status with `timelock_history_hours`, this may have happened in the past.
 
     A machine's clock that was set back by more than five minutes gives the same message, so check the machine's log for
     that. If the message names a run, see [the upgrade page](upgrades.md#services-that-010-has-moved).
   migration-by-hand: |
     Somebody began a migration by hand and did not finish it. Every node is down and configured for TimeLock, but the
-    store is not invalidated, and TimeLock does not have the namespace. The data is safe as long as no node starts.
+    store is not invalidated, TimeLock does not have the namespace, and no run has recorded one for the service. The
+    data is safe as long as no node starts.
 
 The store:
   kvs-unreachable: |
     The store does not respond, has too few replicas up, or returns a temporary error. The code also appears if the
     controller lacks [the files to verify the store's certificate](setups/tls.md).
 
-    During the outage, the run waits for the store for `timelock_store_timeout`. After that it fails and leaves the
-    nodes held, because it does not know the state of the store.
+    If the store becomes unreachable during the outage, the run waits for it for `timelock_store_timeout` seconds. After
+    that it fails and leaves the nodes held, because it does not know the state of the store.
   kvs-rejected:
     - cause: |
         The store rejects one of the run's statements with a lasting error, such as from a trigger, a constraint or a
@@ -370,9 +375,10 @@ The store:
     PostgreSQL has too few synchronous standbys connected, or a standby does not confirm a commit. If this happens after
     the invalidation, the nodes stay held. Do not fail over, because only the primary may have the run's last change.
   kvs-published: |
-    The PostgreSQL database is published for logical replication, and a run would send a subscriber something that it
-    lacks. That is the collection's own table, or in a rollback a new column of the timestamp table. The subscriber
-    would stop, and its slot would retain all WAL. See [Subscribers](replication.md#subscribers).
+    The PostgreSQL database is published for logical replication, and a run would write to a table or column that a
+    subscriber lacks. That is the table in which runs record their progress, or in a rollback a new column of the
+    timestamp table. The subscriber would stop, and its slot would retain all WAL. See
+    [Subscribers](replication.md#subscribers).
   kvs-identity:
     - cause: |
         The run has reached another database than the one that it saw before. It may be another server, a standby, an
@@ -388,32 +394,34 @@ The store:
         `atlasdb_kvs_overrides`.
   kvs-lock-held: |
     Another PostgreSQL session, such as a backup, has locked the timestamp table or the collection's own table. Listing
-    the session in `timelock_ignore_sessions` does not help. The run waits for the lock for `timelock_session_wait`
-    before it stops the nodes, and for 5 s afterwards.
+    the session in `timelock_ignore_sessions` does not help. Before it has stopped the nodes, the run waits up to
+    `timelock_session_wait` seconds for the table. During the outage, it waits only 5 s.
   kvs-client-waiting: |
     A process that started with a configuration for TimeLock is still running, and waits because the store is
     [closed](closed-store.md#a-closed-store). If the store were opened, the process would start on TimeLock while the
     embedded nodes serve. A run or a task that was to open the store has therefore left it closed.
 
-    The plan and the status report this code if such a process has written a timestamp above the bound into the table
-    `_punch`. After you have stopped the process, run the repair `raise` that the status prints.
+    The plan and the status report this code if a process that waited for TimeLock has written a timestamp above the
+    bound into the store's table `_punch`. After you have stopped the process, run the repair `raise` that the status
+    prints.
   kvs-session-open: |
     [Somebody else is connected](runbook.md#somebody-else-is-connected) to the service's database. If that is an AtlasDB
     client, it can still issue timestamps.
 
-    If the run finds the session before the invalidation, it starts the nodes again with their old configuration. If it
-    finds the session later, the nodes stay held.
+    If the run finds the unknown database session before the invalidation, it starts the nodes again with their old
+    configuration. If it finds the session later, the nodes stay held.
 
 The fence:
   fence-login: |
-    The run cannot [fence](setups/fence.md) the service with the login in `atlasdb_kvs_new_login`. The message names one
-    of these reasons:
+    The run cannot [replace the service's database login](setups/fence.md) with the one in `atlasdb_kvs_new_login`. The
+    message names one of these reasons:
 
     - The new login is the same as the old one.
     - The new login sees other tables than the old one, or lacks [rights](setups/fence.md#the-logins-on-postgresql).
     - The new login does not work from the controller or from a node.
     - The old login is already disabled.
-    - On Cassandra, the run cannot log in with the old login, so it could not verify that the fence works.
+    - On Cassandra, the run cannot log in with the old login, so it could not verify later that this login is locked
+      out.
   fence-denied: |
     The run cannot disable the service's old database login, or cannot enable it again. Either the run itself uses that
     login, or its own login lacks the rights that the message names.
@@ -426,17 +434,17 @@ The fence:
         An earlier run gave the service a new database login, but `atlasdb_kvs_new_login` no longer names that login.
         The nodes would get a login that is disabled.
     - cause: |
-        A node's configuration still has the old login, which the fence has disabled.
+        A node's configuration still has the old database login, which an earlier run has disabled.
       do: |
         Give the node the login that the other nodes have.
     - cause: |
-        The fence would disable the login of a node that is already on TimeLock.
+        The run would disable the old database login, but a node that is already on TimeLock still uses that login.
       do: |
         Unset `atlasdb_kvs_new_login` for this service.
   fence-unsupported:
     - cause: |
-        This Cassandra cluster has no authentication or no authorizer, so the run cannot take the old login's rights
-        away.
+        You have set `atlasdb_kvs_new_login`, but this Cassandra cluster has no authentication or no authorizer. The run
+        therefore cannot take the old login's rights away.
     - cause: |
         The service's login is a superuser of Cassandra, so the run cannot take its rights away.
       do: |
@@ -445,7 +453,7 @@ The fence:
     The run disabled the service's old database login, but the login still has sessions or can connect again. The run
     has therefore undone its changes.
 
-    On Cassandra, the cause may be a cache that keeps rights for longer than the run waits
+    On Cassandra, the old login may still work because a cache keeps its rights for longer than the run waits
     (`permissions_validity_in_ms`, `roles_validity_in_ms`). If somebody has granted rights to a disabled Cassandra
     login, run `ALTER ROLE ... WITH LOGIN = true` before you try again.
 
@@ -491,10 +499,16 @@ The bound:
         the two numbers a second time.
     - cause: |
         No embedded node is serving, and the store [may have been restored from a
-        backup](maintainers/gate.md#a-restored-store).
+        backup](maintainers/gate.md#a-restored-store). A node that starts now could repeat timestamps.
       do: |
         Start no node. If the database was only moved, and has every commit, say so in `timelock_accept_identity`.
         Otherwise run [the repair `raise`](repairs.md#somebody-restored-a-backup).
+    - cause: |
+        The database of a migrated service was restored from a backup that is older than its last run, and no node
+        serves on TimeLock. If TimeLock was restored too, a node that starts now would repeat timestamps.
+      do: |
+        Start no node. Run the repair `invalidate` that the status prints, and then `resume`. If TimeLock was restored,
+        first follow [Somebody restored a backup](repairs.md#somebody-restored-a-backup).
   bound-contradicted: |
     The store contains a timestamp that is above its bound, so the bound is too low. The timestamp is in AtlasDB's table
     `_punch`, or on Cassandra in the column 0x7472. The usual causes are these:
@@ -502,7 +516,7 @@ The bound:
     - A node ran on TimeLock while the store was not invalidated. See [Back to embedded
       timestamps](afterwards.md#back-to-embedded-timestamps).
     - [Somebody restored a backup](repairs.md#somebody-restored-a-backup).
-    - A task of your own asks for a bound that is too low.
+    - A task in your own playbook asks one of the collection's modules to set a bound that is too low.
   bound-moved:
     - cause: |
         The bound rose while every node was down, so some other client is still running. The run starts the nodes again
@@ -556,8 +570,8 @@ TimeLock:
         Correct `timelock_client_ssl`, or the trust store and key store that it names.
   timelock-namespace-used: |
     TimeLock already has this namespace, and no earlier run shows that it belongs to this service. If another service
-    uses it, the two would share their timestamps. An earlier run does not count if the store may be [a copy of another
-    installation's](repairs.md#the-store-is-a-copy).
+    uses it, the two would share their timestamps. What earlier runs have recorded in the store does not count if the
+    store may be [a copy of another installation's](repairs.md#the-store-is-a-copy).
   timelock-behind-backup: |
     The store is invalidated, so the service must use TimeLock. But TimeLock lacks the service's namespace, or would
     issue timestamps below the service's old bound.
@@ -568,9 +582,9 @@ TimeLock:
     TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the plan relies on
     `timelock_server_version`. Without that variable, it can only detect servers before 0.211.2.
 
-    A newer AtlasDB client also needs a newer TimeLock, as the table shows. A plain number is the version of AtlasDB
-    from which the servers were built, as in the name of their `atlasdb-client` jar. Palantir's own packages are
-    numbered differently, and have the prefix `palantir-`.
+    A service with a newer AtlasDB library also needs a newer TimeLock, as the table shows. A plain number is the
+    version of AtlasDB from which the servers were built, as in the name of their `atlasdb-client` jar. Palantir's own
+    packages are numbered differently, and have the prefix `palantir-`.
 
     | the service's client | the plan refuses a TimeLock below | the plan warns below |
     |---|---|---|
@@ -595,10 +609,10 @@ TimeLock:
       do: |
         Nothing needs fixing. Run the printed command.
     - cause: |
-        The nodes already serve with embedded timestamps again, but another client still uses the namespace, whose
-        counter has reached the nodes' bound.
+        The nodes already serve with embedded timestamps again, but another client still takes timestamps from the
+        service's namespace. TimeLock's counter has reached the nodes' bound, so the two may issue the same timestamps.
       do: |
-        Stop every node first, and then that client.
+        Stop every node first, and then the client that uses TimeLock.
     - cause: |
         A task of your own would make a service's bound usable again, but that service is still running on TimeLock.
       do: |
@@ -610,7 +624,8 @@ TimeLock's servers:
   server-cluster-split: |
     You ran the playbook `timelock_servers` with a `--limit` that leaves out some servers of the cluster.
   server-config-invalid: |
-    With these variables, TimeLock would not start, or would skip one of its own checks. The message names one of these
+    With the values that you have set for its servers, TimeLock would not start, or would skip one of its own checks.
+    The message names one of these
     causes:
 
     - The cluster has fewer than three members, or lists a member twice.
@@ -656,7 +671,7 @@ The nodes and their proofs:
     message says `No start of json char found`, the host's Python is broken. Ansible also skips a host that has failed
     in an earlier play.
 
-    Continue without a node only if it is certain to [stay down](lost-node.md#a-node-is-gone-for-good).
+    Continue without an unreachable node only if it is certain to [stay down](lost-node.md#a-node-is-gone-for-good).
   node-unhealthy-before:
     - cause: |
         A node is down, starting or unhealthy before its migration. The run must see the node running now, to prove
@@ -678,18 +693,20 @@ The nodes and their proofs:
     During the run, a node stopped responding to Ansible or missed a step. It may still be issuing timestamps. If the
     node is gone for good, see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
 
-    If this happens before the invalidation, the run starts the other nodes again with their old configuration. If it
-    happens later, the other nodes continue to TimeLock, provided that the run has proved the lost node to be stopped.
+    If the node is lost before the invalidation, the run starts the other nodes again with their old configuration. If
+    it is lost later, the other nodes continue to TimeLock, provided that the run has proved the lost node to be
+    stopped.
   node-still-running: |
     A process of the service survived the stop, and can still issue timestamps from memory. The run sent it a SIGTERM
     after half of `atlasdb_stop_timeout`. It kills a process only if you set `atlasdb_stop_kill: true`.
 
-    The run waits up to one more minute. If the process ends in that time, the run starts the node again.
+    After the stop has timed out, the run waits up to one more minute. If the surviving process ends in that time, the
+    run starts the node again.
   node-unhealthy: |
     A node does not serve after the run started it, or it stopped serving before the run ended. No data is at risk.
 
-    Do not give the node its old configuration by hand. If the store is invalidated, the node would fail or hang with
-    it.
+    Do not give the failing node its old configuration by hand. If the store is invalidated, a node with an embedded
+    configuration fails or hangs.
   node-not-on-timelock: |
     After the invalidation, a node is running but does not use TimeLock. It has no connection to TimeLock, or takes no
     timestamps from it.
@@ -744,13 +761,14 @@ The nodes and their proofs:
       do: |
         Correct `atlasdb_kvs_overrides`.
     - cause: |
-        The node's database sessions are hidden by a connection pooler, by address translation in front of Cassandra, or
-        by `idle_session_timeout`.
+        The run cannot see the node's database sessions, so it could not prove that they have ended. They are hidden by
+        a connection pooler, by address translation in front of Cassandra, or by `idle_session_timeout`.
       do: |
         Follow the message, and see [poolers](setups/pooler.md) or [Cassandra](setups/cassandra.md).
     - cause: |
-        An entry of `timelock_ignore_sessions` matches the nodes' own sessions. `timelock_accept_unproven` overrides
-        this refusal only for a service that is already on TimeLock.
+        An entry of `timelock_ignore_sessions` matches the nodes' own database sessions, so the run would overlook a
+        node that is still connected. `timelock_accept_unproven` overrides this refusal only for a service that is
+        already on TimeLock.
       do: |
         Remove that entry.
     - cause: |
@@ -765,19 +783,21 @@ The nodes and their proofs:
   proof-missing:
     - cause: |
         During the outage, a step lacks the result of a check that must come before it, such as that a node has stopped.
+        Or a node is about to get a configuration file that the run's checks have not allowed.
     - cause: |
         During the outage, the proof that the nodes are down has become too old.
       do: |
         Run the printed command. If it happens again, migrate fewer services at once (`timelock_waves`), or raise
         `timelock_max_proof_age`.
     - cause: |
-        A node is down, and no run has ever seen its process and its database sessions. The plan therefore cannot be
-        sure that it would notice the node running.
+        A node is down, and no run has ever seen both its process and its database sessions. The plan therefore cannot
+        be sure that it would notice the node running.
       do: |
         Start the node, or see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
     - cause: |
-        You asked for a rehearsal with a fence, but an unknown client has raised the bound during an unfinished run. The
-        fence would hide that client. `timelock_accept_unproven` does not override this.
+        You asked for a rehearsal with `atlasdb_kvs_new_login`, but an unknown client has raised the bound during an
+        unfinished run. The rehearsal would disable the old database login for a while, and so hide that client from its
+        own checks. `timelock_accept_unproven` does not override this.
       do: |
         Abort the unfinished run first.
     - cause: |
@@ -785,10 +805,10 @@ The nodes and their proofs:
       do: |
         See [If something interferes](kubernetes-run.md#if-something-interferes).
     - cause: |
-        The run cannot see all clients of the store.
+        The run cannot see all clients of the store, so it could not prove that nobody else is connected.
       do: |
         Let the run check the hosts of [Cassandra](setups/cassandra.md) (also [for a workload](kubernetes.md#cassandra))
-        or of the [pooler](setups/pooler.md). Or use [a fence](setups/fence.md).
+        or of the [pooler](setups/pooler.md). Or lock unknown clients out with [a new database login](setups/fence.md).
     - cause: |
         The run cannot tell a node's database connections from those of others. The node shares its address with a node
         of another service, with another process, or with an entry of `timelock_kvs_known_clients`.
@@ -796,10 +816,11 @@ The nodes and their proofs:
         If `--limit` leaves out a service on the same Cassandra, [plan all services](setups/large-fleet.md) first.
         Otherwise follow the message.
   hook-failed: |
-    One of your [hooks](setups/hooks.md) failed. If it was the hook before the stop, the run has undone its changes.
+    One of your [hooks](setups/hooks.md), the tasks that run around a node's stop and start, failed. If it was the hook
+    before the stop, the run has undone its changes.
 
-    If it was the hook after a start, the node is serving, but may for example be missing from its load balancer. The
-    run still starts the other nodes.
+    If the hook after a node's start failed, the node is serving, but may for example be missing from its load balancer.
+    The run still starts the other nodes.
 
 Workloads on Kubernetes:
   workload-denied:
@@ -812,8 +833,8 @@ Workloads on Kubernetes:
         Ask the cluster's administrator to raise the quota, or for an exception to that rule.
   workload-managed: |
     Another tool manages the workload or its configuration, and would undo the run's changes. That may be Argo CD, Flux,
-    KEDA, External Secrets, Config Sync, or an operator that owns the workload. An operator is named as `KIND/NAME` or
-    `KIND`.
+    KEDA, External Secrets, Config Sync, or an operator that owns the workload. In `atlasdb_kubernetes_paused`, name an
+    operator as `KIND/NAME` or `KIND`.
   workload-rollout: |
     The workload is in the middle of a rollout. The message names one of these signs:
 
@@ -837,11 +858,13 @@ Automated migrations, rehearsals, repairs, rollbacks and renames:
     With `timelock_migration: automated`, the first node should have migrated the store when it started. But the store
     is not invalidated, or the node's log (`timelock_client_log`) shows no migration from the final bound.
 
-    No timestamp went back, because the run had already fast-forwarded TimeLock. The other nodes stay held.
+    Although the first node did not migrate the store as expected, no timestamp went back, because the run had already
+    fast-forwarded TimeLock. The other nodes stay held.
   rehearsal-needs-outage: |
-    You asked for a rolling rehearsal, but this service cannot stay up while one node is down. For that, `quorumSize` in
-    its leader block must be below the number of nodes. A rolling rehearsal is also refused together with
-    `timelock_rehearse_closes_store`, which needs all nodes down.
+    You asked for a rehearsal that restarts one node at a time (`timelock_rehearse_rolling`), but this service cannot
+    stay up while one node is down. For that, `quorumSize` in the block `leader` of its configuration must be below the
+    number of nodes. A rolling rehearsal is also refused together with `timelock_rehearse_closes_store`, which needs all
+    nodes down.
   repair-unsuitable: |
     `timelock_repair_action` names [a repair](repairs.md#repairs) that does not fit the state of the service's files and
     store.
@@ -860,7 +883,8 @@ Automated migrations, rehearsals, repairs, rollbacks and renames:
         Finish the migration. You can roll it back afterwards.
   reverse-multi-node:
     - cause: |
-        The service uses AtlasDB 0.910.0 or later, which does not start with a leader block of several nodes.
+        The service uses AtlasDB 0.910.0 or later, which cannot run several nodes with embedded timestamps. It does not
+        start if its block `leader` lists more than one node.
     - cause: |
         The run would start embedded nodes that do not elect one common leader, so that several would issue timestamps.
         The run is refused, or leaves some of those nodes held.
@@ -902,14 +926,15 @@ The run and its lock:
     The service was down for longer than `timelock_window_limit` before the run reached the invalidation. The run has
     started the nodes again with their old configuration.
 
-    Usually the nodes stop slowly, or their database sessions linger. Migrating fewer services at once
-    (`timelock_waves`) also helps.
+    The usual reason for the delay is that the nodes stop slowly, or their database sessions linger. Migrating fewer
+    services at once (`timelock_waves`) also helps.
   hook-missing: |
     The unfinished run had a [hook](setups/hooks.md) or `timelock_cleanup_tasks`, but this `resume` or `abort` cannot
     run those tasks. They are not set, or they would now fail, for example on a missing variable. Without them, nodes
     could stay out of their load balancer.
 
-    The status shows this code if the next run needs such a task file, and this controller does not have the file.
+    The status shows this code if the next run needs the task file of a hook or a clean-up, and this controller does not
+    have the file.
   plan-stale:
     - cause: |
         The service has changed since the plan was made; a bound that has risen does not count. Or a job of [an AWX

@@ -37,7 +37,7 @@ argument_specs:
           - The service's own command that validates its configuration, such as V(java -jar orders.jar check %s). It
             must accept the new configuration before any node stops. C(%s) stands for the new file, and C(%r) for the
             new runtime file.
-          - It runs without a shell, as the service's user, with its working directory and its environment.
+          - The command runs without a shell, as the service's user, with its working directory and its environment.
       atlasdb_config_template:
         type: str
         default: ""
@@ -48,7 +48,8 @@ argument_specs:
           - Do not deploy the rendered file yourself before the migration. A node that starts with it uses TimeLock
             while the other nodes are still embedded, which corrupts the data.
           - The plan checks the rendered file, and refuses with C(config-template) if it is not a correct configuration
-            for TimeLock. A separate runtime configuration file is still edited on the node.
+            for TimeLock. The template does not cover O(atlasdb_runtime_config_path), which the collection still edits
+            on the node.
       atlasdb_config_root:
         type: str
         default: ""
@@ -96,10 +97,10 @@ argument_specs:
         description:
           - Keys of the service's AtlasDB configuration that the plan shall accept although it does not know them. The
             plan refuses an unknown key, because the key might select another database or namespace.
-          - List a key here if it changes neither. Spell it as the refusal does, such as
-            V(keyValueService.connection.testQuery). The plan and the report name the keys that you have listed.
-          - You can also list the name of a Java option. The plan still refuses an option that would undo the run's edit
-            of the configuration file.
+          - List a key here only if it changes neither the database nor the namespace. Spell it as the refusal does,
+            such as V(keyValueService.connection.testQuery). The plan and the report name the keys that you have listed.
+          - You can also list the name of a Java option that the plan refuses as unknown. The plan still refuses an
+            option that would undo the run's edit of the configuration file.
       atlasdb_kvs_new_login:
         type: dict
         default: {}
@@ -107,7 +108,7 @@ argument_specs:
           - A new database login for the service. Setting it turns on the fence, which locks out any client that you
             have forgotten, such as a nightly job with a copy of the old configuration.
           - The migration writes the new login into the nodes' configuration. When all nodes have stopped, it disables
-            the old login, and only then reads the final bound.
+            the old login, and only then reads the bound.
           - Create the new login beforehand, with the rights of the old one. The collection itself needs a third login
             that may disable the old one. Name that third login in O(atlasdb_kvs_overrides).
           - Set this variable for the group of a service, and keep the password in a vault.
@@ -134,8 +135,8 @@ argument_specs:
             supervisord. Use V(sls) for a service in Palantir's layout, with C(service/bin/init.sh).
           - Use V(podman) or V(docker) for a container. With V(kubernetes), the inventory's host stands for a Deployment
             or a StatefulSet.
-          - For anything else, use V(command), and set O(atlasdb_start_command), O(atlasdb_stop_command) and
-            O(atlasdb_pid_file).
+          - If no other value fits your service, use V(command), and set O(atlasdb_start_command),
+            O(atlasdb_stop_command) and O(atlasdb_pid_file).
       atlasdb_service_unit:
         type: str
         default: "{{ atlasdb_service_name | default('') }}"
@@ -143,8 +144,8 @@ argument_specs:
           - The name by which O(atlasdb_service_manager) knows the service. By default it is O(atlasdb_service_name).
           - Give the name of the unit for V(systemd), of the script for V(sysvinit), of the program for V(supervisord),
             and of the container for V(podman) or V(docker).
-          - For V(sls), give the service's root folder. For V(kubernetes), write V(deployment/NAME) or
-            V(statefulset/NAME). For V(command), any label will do.
+          - If the service manager is V(sls), give the service's root folder. For V(kubernetes), write
+            V(deployment/NAME) or V(statefulset/NAME). For V(command), any label will do.
       atlasdb_kubernetes_context:
         type: str
         default: ""
@@ -168,7 +169,8 @@ argument_specs:
         description:
           - Needed only if an init container generates the configuration file from a template, and the collection cannot
             identify the template by its file name.
-          - Each key is the path of a generated file. Its value is the path of the template in the init container.
+          - Each key of this dictionary is the path of a generated configuration file. Its value is the path of the
+            template in the init container.
       atlasdb_kubernetes_paused:
         type: list
         elements: str
@@ -177,8 +179,8 @@ argument_specs:
         description:
           - The tools that you have paused for the run. The plan refuses a workload that another tool manages, because
             that tool could undo the run's changes. Pause the tool first, and then name it here.
-          - The known names are V(argocd), V(flux), V(keda), V(external-secrets) and V(config-sync). Name any other
-            owner of the workload as C(KIND/NAME), or by its C(KIND) alone.
+          - The names of the known tools are V(argocd), V(flux), V(keda), V(external-secrets) and V(config-sync). Name
+            any other owner of the workload as C(KIND/NAME), or by its C(KIND) alone.
       atlasdb_kubernetes_watch_seconds:
         type: int
         default: 5
@@ -222,8 +224,8 @@ argument_specs:
             ones.
           - The plan checks that the node's process listens on these ports. After the stop, the run checks that nothing
             listens on them.
-          - If you set neither this variable nor O(atlasdb_health_url), a start waits for the ports that the node had
-            before its stop.
+          - If you set neither this variable nor O(atlasdb_health_url), the run waits after a start until the node
+            listens on the ports that it had before its stop.
       atlasdb_health_url:
         type: str
         default: ""
@@ -254,7 +256,8 @@ argument_specs:
         description:
           - A PEM file on the node, with the certificate authority that issued the certificate of O(atlasdb_health_url).
             Without this file, the run does not verify that certificate.
-          - With this file, the run also verifies the host name, unless the URL has a loopback address.
+          - If you give this file, the run also verifies the host name in the health URL's certificate, unless the URL
+            has a loopback address.
       atlasdb_health_timeout:
         type: float
         default: 5
@@ -294,7 +297,8 @@ argument_specs:
         description:
           - A task file on the controller that runs for each node before the node stops. Use this hook to take the node
             out of a load balancer, for example.
-          - Its time counts towards the outage. If it fails, the run undoes its changes to the service.
+          - The time that these tasks take counts towards the outage. If one fails, the run undoes its changes to the
+            service.
       atlasdb_after_start_tasks:
         type: str
         default: ""
@@ -302,4 +306,4 @@ argument_specs:
           - A task file on the controller that runs for each node after the node has started. Use this hook to return
             the node to a load balancer, for example. It also runs when a failed run starts a node again with its old
             configuration.
-          - If the hook fails, the run fails with C(hook-failed). The next run repeats the hook.
+          - If one of these tasks fails, the run fails with C(hook-failed). The next run repeats the task file.

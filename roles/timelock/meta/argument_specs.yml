@@ -36,7 +36,7 @@ argument_specs:
         description:
           - How many services migrate together, in one wave after another. The last number applies to all later waves.
             For example, V([1, 5]) migrates one service first, and then five at a time.
-          - The services of a wave share one outage.
+          - The services that migrate together in one wave are stopped together, and share one outage.
       timelock_plan_file:
         type: str
         default: ""
@@ -52,12 +52,12 @@ argument_specs:
         type: bool
         default: false
         description:
-          - Whether a rehearsal restarts one node at a time, so that the service stays up. The other nodes must be
-            enough to elect a leader while one is down.
-          - Requests stall for an election when the leader stops. The run stops the leader last, so that there is only
-            one election.
-          - A rolling rehearsal tests less than a full one. It does not read the final bound, and does not check that
-            nobody else is connected to the store.
+          - Whether a rehearsal restarts one node at a time, so that the service stays up. While one node is down, the
+            others must be enough to elect a leader, the node that issues the timestamps.
+          - When the node that issues the timestamps (the leader) stops, requests stall until the others have elected a
+            new one. The run stops the leader last, so that there is only one election.
+          - A rolling rehearsal tests less than a full one. The nodes are never all down, so it does not read the bound
+            at which the service stopped, and does not check that nobody else is connected to the store.
       timelock_rehearse_closes_store:
         type: bool
         default: false
@@ -66,7 +66,8 @@ argument_specs:
           - Whether a rehearsal closes the store. A closed store has a mark on its timestamp table. Embedded nodes work
             as before, but a node that gets its configuration for TimeLock too early does not serve, and so cannot
             corrupt the data.
-          - A rolling rehearsal cannot close the store. On PostgreSQL, AtlasDB before 0.253.2 ignores the mark.
+          - You cannot combine this with O(timelock_rehearse_rolling), because all nodes must be down. On PostgreSQL,
+            AtlasDB before 0.253.2 ignores the mark, so closing the store does not protect such a service.
 
   status:
     short_description: Show the state of each service
@@ -82,7 +83,8 @@ argument_specs:
         description:
           - Whether the playbook C(status) takes a timestamp from each service's namespace. That is the only way to read
             TimeLock's counter. With V(false), the status skips the checks that need the counter.
-          - The variable has the same effect on the status that a run takes at its end. A plan ignores it.
+          - The variable also decides whether other playbooks take such a timestamp when they check the service at their
+            end. A plan ignores it.
       timelock_history_hours:
         type: int
         default: 0
@@ -100,7 +102,7 @@ argument_specs:
         description:
           - Set this to V(true) to roll a service back although TimeLock and its data are lost. It applies to the
             playbooks C(reverse), C(resume) and C(abort).
-          - The run cannot ask TimeLock for its last timestamp, so it relies on your number in
+          - Such a rollback cannot ask TimeLock for its last timestamp, so it relies on your number in
             O(timelock_highest_issued). The report says that this number was not proved.
       timelock_highest_issued:
         type: str
@@ -110,7 +112,8 @@ argument_specs:
             makes sure that all later timestamps are above it.
           - A number that is too low corrupts the data. A number that is far too high stalls AtlasDB's sweep of old
             data.
-          - A rollback does not need the number if the run can prove that no node was ever on TimeLock.
+          - A rollback without TimeLock does not need this number if the run can prove that no node was ever on
+            TimeLock.
 
   rename:
     short_description: Move a service to another namespace on TimeLock
@@ -197,8 +200,8 @@ argument_specs:
         description:
           - Set this if a node cannot reach TimeLock or its store until the migration begins. The value is your reason,
             such as V(a hook opens the firewall). You can set it for a node, for a service, or for all hosts.
-          - The plan then does not test the node's connections, and only warns of a fault in its key store or trust
-            store. The plan and the report list the connections as not checked, with your reason.
+          - With this variable, the plan does not test the node's connections, and only warns of a fault in its key
+            store or trust store. The plan and the report list the connections as not checked, with your reason.
       timelock_client_cert:
         type: str
         default: ""
@@ -240,10 +243,10 @@ argument_specs:
         description:
           - A host that connects to the stores and to TimeLock in place of the controller. By default the controller
             does that itself, through O(timelock_via) if that is set.
-          - Only the playbook C(status) accepts such a host. Every other playbook refuses it with C(delegate-elsewhere),
-            so use O(timelock_via) for them.
-          - The host needs the packages of the collection's C(requirements.txt), and the files that O(timelock_ca_path)
-            and similar variables name.
+          - Only the playbook C(status) accepts a host other than the controller here. Every other playbook refuses it
+            with C(delegate-elsewhere), so use O(timelock_via) for them.
+          - The host that you name needs the packages of the collection's C(requirements.txt), and the files that
+            O(timelock_ca_path) and similar variables name.
       timelock_pipelining:
         type: bool
         default: true
@@ -258,23 +261,24 @@ argument_specs:
         description:
           - Who invalidates the bound. With V(manual), the run does it. With V(automated), the service's own AtlasDB
             client does it when the first node starts, and the run checks the result. Set it for the group of a service.
-          - Some old clients cannot do that. The plan refuses V(automated) for them, with C(migration-unsuitable).
+          - Some old versions of AtlasDB cannot invalidate the bound themselves. The plan refuses V(automated) for them,
+            with C(migration-unsuitable).
       timelock_client_log:
         type: str
         default: ""
         description:
           - The path of the service's log on the nodes, for O(timelock_migration=automated). If you set it, the run also
             checks that the AtlasDB client has logged its migration.
-          - The run expects less of clients before AtlasDB 0.318.0. On Cassandra they log only that they have saved the
-            bound, and on PostgreSQL they log nothing.
+          - AtlasDB before 0.318.0 logs less of its migration, and the run allows for that. On Cassandra it logs only
+            that it has saved the bound, and on PostgreSQL it logs nothing.
       timelock_side_by_side:
         type: int
         default: 1
         description:
           - How many services migrate at the same time, each with its own outage and without waiting for the others.
             V(0) means one service for each processor of the controller. Ansible's C(--forks) limits the number.
-          - Above V(1), this variable replaces the last number of O(timelock_waves). With the waves V([1, 5]), one
-            service migrates first, and then all others migrate side by side.
+          - If more than one service may migrate at a time, the last number of O(timelock_waves) is ignored. With the
+            waves V([1, 5]), one service migrates first, and then all others migrate side by side.
       timelock_max_failed_services:
         type: int
         default: 0
@@ -291,7 +295,8 @@ argument_specs:
           - How many seconds a service may be down before its bound is invalidated. If the run takes longer to get
             there, it starts the nodes again with their old configuration, and fails with C(window-too-long). V(0) means
             no limit.
-          - The limit does not cover the rest of the outage, in which the nodes start on TimeLock.
+          - The limit does not cover the part of the outage after the invalidation, in which the nodes start on
+            TimeLock.
       timelock_reverse_margin:
         type: int
         default: 10000000
@@ -305,8 +310,8 @@ argument_specs:
         type: float
         default: 70
         description:
-          - The longer wait that replaces O(timelock_quiet_seconds) if the store cannot list all of its clients, as on
-            Cassandra.
+          - How many seconds a rollback or a rename waits to see that no other client takes timestamps, if the store
+            cannot list all of its clients, as on Cassandra. It then replaces the shorter O(timelock_quiet_seconds).
           - The wait must be long enough for an idle client to give itself away. Such a client takes a timestamp once a
             minute. If your services set a longer C(punchIntervalMillis), raise this value above it.
       timelock_reverse_on_failure:
@@ -316,7 +321,8 @@ argument_specs:
           - Whether a migration rolls back by itself if no node starts on TimeLock, or if TimeLock becomes unavailable
             before the first start. The service then serves as before, and the run fails. In the same cases, a rename
             returns to the old namespace.
-          - With V(false), the run only fails. The nodes that it has not tried to start stay held until the next run.
+          - With V(false), the run fails without rolling back. The nodes that it has not tried to start stay held until
+            the next run.
       timelock_reverse_opens_store:
         type: bool
         default: false
@@ -327,17 +333,18 @@ argument_specs:
           - By default a rollback closes the store, so that a node which starts with a configuration for TimeLock does
             not serve. On an open store, such a node would serve beside the embedded nodes, and timestamps would go
             back.
-          - Before it opens the store, the run checks for O(timelock_idle_seconds) that no such node is waiting. The
-            service is up during that time.
-          - The variable has no effect on a service that is already rolled back.
+          - Before it opens the store, the run watches for O(timelock_idle_seconds) that no node with a configuration
+            for TimeLock is waiting to migrate it. The service is up during that time.
+          - The variable does not open the store of a service that is already rolled back.
       timelock_start_together:
         type: bool
         default: false
         description:
           - Whether all nodes of a service start at once. By default one node starts first, and the others start when it
             serves.
-          - The run makes the same checks of each node either way. If no node serves, O(timelock_reverse_on_failure)
-            applies. This variable has no effect with O(timelock_migration=automated).
+          - The run checks each node in the same way, whether the nodes start together or not. If no node serves,
+            O(timelock_reverse_on_failure) decides whether the run rolls back. This variable has no effect with
+            O(timelock_migration=automated).
       timelock_steady_seconds:
         type: float
         default: 30
@@ -345,8 +352,8 @@ argument_specs:
         description:
           - For how many seconds every node must have served before its service counts as done. This catches a node that
             crashes soon after its start. The service is up during that time.
-          - A run waits after its first wave of services, and once more at its end. With V(0) it does not wait, but
-            still checks every node at its end.
+          - A run waits for this time after its first group of services (O(timelock_waves)), and once more at its end.
+            With V(0) it does not wait, but still checks every node at its end.
       timelock_store_timeout:
         type: float
         default: 60
@@ -366,8 +373,8 @@ argument_specs:
         description:
           - PostgreSQL sessions that may stay connected during the outage because they are not AtlasDB clients, such as
             those of your monitoring. Any other session in the service's database stops the run.
-          - Give C(user) and C(application) exactly as C(pg_stat_activity) shows them. The plan refuses an entry that
-            matches the nodes' own sessions.
+          - In each entry, give the session's C(user) and C(application) exactly as C(pg_stat_activity) shows them. The
+            plan refuses an entry that matches the nodes' own sessions.
         options:
           user:
             type: str
@@ -385,9 +392,9 @@ argument_specs:
           - The addresses or networks of other programs that may stay connected to Cassandra during the outage, such as
             V(10.0.3.17) or V(10.1.0.0/16). List only clients that belong to no service in C(atlasdb_services). Never
             list the address of one of the service's own nodes.
-          - The run checks these connections on the hosts of the group C(cassandra_nodes). A connection from an unknown
-            address stops the run. The same applies to a connection pooler whose hosts are in the group
-            C(postgres_poolers).
+          - The run looks for connections to Cassandra on the hosts of the group C(cassandra_nodes), if you have that
+            group. A connection from an address that is neither a known node's nor in this list stops the run. The same
+            applies to a connection pooler whose hosts are in the group C(postgres_poolers).
       timelock_kvs_poolers:
         type: list
         elements: str
@@ -405,8 +412,8 @@ argument_specs:
           - Lets a run continue when it cannot prove something, such as that no process of the service is left. Check it
             yourself first, because a mistake can corrupt the data. The variable does not override a proof that has
             failed, as when the run sees such a process.
-          - The value is a sentence that says what you have checked, and the report prints it. A mere yes or no is
-            refused with C(reason-missing).
+          - The variable's value is a sentence that says what you have checked, and the report prints it. A mere yes or
+            no is refused with C(reason-missing).
       timelock_confirmed_down:
         type: list
         elements: str
@@ -416,8 +423,8 @@ argument_specs:
           - The nodes that you confirm to be down, when the run cannot prove it itself. An example is a node whose host
             is dead. Give it with C(-e), and not in the inventory, where it would still apply after the node has come
             back.
-          - Each of these nodes must stay down until the run has finished, and must never start with an outdated
-            configuration. Otherwise it can corrupt the data. All other checks still apply.
+          - Each node that you name here must stay down until the run has finished, and must never start with an
+            outdated configuration. Otherwise it can corrupt the data. All other checks still apply.
           - If the run cannot reach a confirmed node, it removes the node from its list of the service's nodes. The
             report says so.
           - A refusal may also tell you to confirm something that is not a node. That is either an unknown client, by
@@ -430,7 +437,8 @@ argument_specs:
           - Lets a run continue although the service's database is not the one that the last run saw, as after a
             failover or a move. The value is your reason, which the plan shows.
           - Set it only if the new database has everything that the old one had committed. Otherwise timestamps can
-            repeat.
+            repeat. Never set it if TimeLock was restored from a backup too, or if the database is a copy of another
+            installation's.
           - You need it to resume an unfinished run that is refused with C(kvs-identity). You also need it to start
             embedded nodes whose database was moved, if the status reports C(bound-below-record).
       timelock_accept_start_risk:
@@ -440,7 +448,8 @@ argument_specs:
         description:
           - Lets a run continue although the plan predicts that a node will not start again. The value is your reason,
             such as V(a hook installs the new password). The plan and the report show each prediction with your reason.
-          - If you are wrong, the service may stay down. The checks that protect the timestamps still apply.
+          - If the plan's prediction is right after all, the service may stay down. The checks that protect the
+            timestamps still apply.
       timelock_accept_jump:
         type: str
         default: ""
@@ -448,20 +457,22 @@ argument_specs:
         description:
           - Lets a run use a very high O(timelock_highest_issued). The value is your reason. Without it, the plan
             refuses with C(jump-too-large) if that number is more than 10^14 above every number that the run has read.
-          - Such a jump stalls AtlasDB's targeted sweep for two days or more, and cannot be undone. This variable
-            overrides no other refusal.
+          - A jump of the timestamps by more than 10^14 cannot be undone. It stalls AtlasDB's targeted sweep, which
+            deletes old versions of data, for two days or more. This variable overrides no other refusal.
       timelock_adopt_namespace:
         type: bool
         default: false
         description:
           - Whether the service may use a namespace that already exists on TimeLock, although no earlier run shows that
             it belongs to this service. Set it only if you are sure that no other service uses the namespace.
-          - A repair needs this variable too, before it fast-forwards such a namespace or records it as the service's.
+          - The playbook C(repair) needs this variable too, before it fast-forwards a namespace of unknown owner or
+            records it as the service's.
       timelock_take_over_run:
         type: str
         default: ""
-        description: The name of a dead run whose lock this run takes over. The playbook C(status) shows the name. First
-          make sure that C(ansible-playbook) no longer runs on the other run's machine.
+        description: The name of a dead run that still has a service locked against other runs. This run then takes the
+          lock over. The playbook C(status) shows the name. First make sure that C(ansible-playbook) no longer runs on
+          the other run's machine.
       timelock_cleanup_tasks:
         type: path
         default: ""

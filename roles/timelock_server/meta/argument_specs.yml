@@ -61,7 +61,8 @@ argument_specs:
         description:
           - The name or address by which the other servers and the clients reach this server. The server's certificate
             must contain it. By default it is the host's C(ansible_host), or else its name in the inventory.
-          - You cannot change it later, because TimeLock identifies a member of the cluster by its address and port.
+          - You cannot change a server's address later, because TimeLock identifies a member of the cluster by its
+            address and port.
       timelock_server_admin_address:
         type: str
         default: ""
@@ -69,8 +70,8 @@ argument_specs:
         description:
           - The address on which TimeLock's admin port listens, or V(0.0.0.0) for all addresses. That port has neither
             TLS nor a login.
-          - If you leave it empty, a new server listens on V(127.0.0.1), and an existing server keeps its address. The
-            run warns if that address is not a loopback address.
+          - If you leave this variable empty, a new server's admin port listens on V(127.0.0.1), and an existing server
+            keeps its address. The run warns if that address is not a loopback address.
       timelock_server_admin_port:
         type: int
         default: 8422
@@ -89,8 +90,8 @@ argument_specs:
         description:
           - The folder for TimeLock's SQLite database. By default it is C(var/data/sqlitePaxos) in
             O(timelock_server_root).
-          - Like O(timelock_server_data_directory), it must not exist before the server's first start. Neither of the
-            two folders may be inside the other.
+          - Like O(timelock_server_data_directory), this folder must not exist before the server's first start. Neither
+            of the two folders may be inside the other.
       timelock_server_backup_directory:
         type: path
         default: "{{ timelock_server_root }}/backups"

@@ -39,9 +39,9 @@ argument_specs:
       timelock_workflow_group_size:
         type: int
         default: 20
-        description: How many services each job after the approval migrates.
+        description: How many services each job of the workflow migrates, once you have approved the first services.
       timelock_workflow_jobs_at_once:
         type: int
         default: 1
-        description: How many of the jobs after the approval run at a time. The next ones begin when all of them have
-          succeeded.
+        description: How many of the workflow's jobs run at a time, once you have approved the first services. The next
+          ones begin when all of them have succeeded.
