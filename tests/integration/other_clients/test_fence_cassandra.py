@@ -48,7 +48,7 @@ VERSIONS = cassandra_here.VERSIONS
 if VERSIONS != cassandra_here.USUAL:
     VERSIONS = [VERSIONS[0], random.Random(os.environ["FIRST_SEED"]).choice(VERSIONS[1:])]
 
-STATEMENTS = re.search(r"### The fence on Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
+STATEMENTS = re.search(r"## The logins on Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
 BOUND = 1_010_000
 READ = 'SELECT value FROM orders."_timestamp" WHERE key = 0x7473 AND column1 = 0x7473 AND column2 = -1'
 CAS = (
