@@ -17,6 +17,7 @@ from ...stores.clients.sessions import NODES, list_gaps, strangers
 from ...stores.session_names import StoreSession, describe_sessions
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
+from ..sessions.route import get_endpoint, get_local_endpoints
 from ..sessions.visibility import list_unrelated_client_addresses
 from ..store_snapshot import will_fence_old_login
 
@@ -32,7 +33,12 @@ def _list_foreign_sessions(service: ServiceFacts) -> list[StoreSession]:
     store, request, may_run = service.store, service.request, list_nodes_that_may_run(service.sources, service.readings)
     own = AddressSet([one for name, host in request.hosts.items() if name in may_run for one in request.resolve(host)])
     others = strangers(store["sessions"], AddressSet(list_unrelated_client_addresses(service)), store["view"])
-    return [session for session in others if session["address"] not in own]
+    foreign = [session for session in others if session["address"] not in own]
+    if service.record.has_unfinished_run:
+        return foreign  # The step that starts its nodes knows them only by these addresses, and the plan foresees it.
+    # A node may reach the store from another address than the inventory's. Its own sockets then tell its sessions.
+    own_sockets = get_local_endpoints(*(node for node in service.nodes if node.name in may_run))
+    return [session for session in foreign if get_endpoint(session) not in own_sockets]
 
 
 def describe_others(service: ServiceFacts) -> str:

@@ -141,6 +141,17 @@ def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is
     assert status_for(fleets.orders(with_other_store, fleets.store(), fleets.TIMELOCK))["start"] == {}
 
 
+@pytest.mark.parametrize(("port", "started"), [(5000, NAMES[1:]), (5001, [])], ids=["its own", "another's"])
+def test_a_node_that_waits_for_a_quorum_is_no_unknown_client_whatever_address_its_session_has(port, started):
+    nodes = fleets.nodes("leader", "leader down", "leader down")
+    probe = nodes[0]["look"]["probe"]
+    probe["health"] = {"ok": False, "detail": "status 503", "status": 503}
+    probe["process"]["sockets"] = [{**probe["process"]["sockets"][0], "local": "192.168.0.1:5000"}]
+    session = {**fleets.store()["sessions"][0], "address": "192.168.0.1", "port": port}
+    status = status_for(fleets.orders(nodes, fleets.store(sessions=[session]), fleets.TIMELOCK))
+    assert list(status["start"]) == started
+
+
 def test_if_one_stopped_node_needs_a_start_by_hand_all_get_one():
     nodes = fleets.nodes("leader", "leader down seen", "leader down seen")
     nodes[1]["look"]["probe"]["switched"] = {"how": "put back", "was_running": True}
