@@ -33,7 +33,8 @@ from .restores import (
     restore_part,
 )
 from .search import Draw
-from .world import BLOCK, CONFIG, INVALIDATED, Violation, parse
+from .servers import Cassandra
+from .world import BLOCK, CLOSED, CONFIG, INVALIDATED, OPEN, Violation, parse
 
 STATUS = "status.yml -e timelock_fresh=true"
 CLOSING = "rehearse.yml -e timelock_rehearse_closes_store=true"
@@ -54,6 +55,8 @@ _PARTS_OF_STORE = (STORE, STORE, DUMP, DUMP, TABLES, TABLES, TABLES, TABLES_ALON
 _FAULTS_OF_REPAIR = ("kill", "kill_in_flight", "lose_answer", "time_out", "lose_store", "lose_timelock")
 _START_BY_HAND = re.compile(r"On the host of (.*)")
 _MOST_COMMANDS = 9
+_MOST_REFUSALS = 3
+"""A screen shows the first of its causes, so each may take a further attempt."""
 _MONTH_SECONDS = 30 * 86_400
 
 
@@ -297,6 +300,10 @@ def _choose_command(simulation, offers):
             world.start(host)
     elif re.search("embedded file again|previous file|file that it had before|give the node the file with", text):
         _give_files_of_last_run(simulation)
+    elif "To migrate it, first open the store" in text and world.store == CLOSED:
+        _open_store_by_hand(simulation)
+    elif "is still held from run" in text:
+        simulation.follow_advice()
     elif offers:
         return _fill_in_number(offers[0].command, simulation) + adoption
     elif adoption and "Then migrate the service again" in text:
@@ -311,6 +318,16 @@ def _fill_in_number(command, simulation):
     return command.replace("=NUMBER", f"={_find_safe_number(simulation.world)}")
 
 
+def _open_store_by_hand(simulation):
+    """Follow 'Repair the bound by hand' for a closed store that no recorded run explains."""
+    world = simulation.world
+    simulation.note_manual_step("the manual. It opens the store by hand, with a safe number.")
+    world.store = OPEN
+    world.bound = _find_safe_number(world)
+    if world.is_on_cassandra:
+        Cassandra.of(world).cells.clear()  # The live bound's row follows the world's.
+
+
 def _find_safe_number(world):
     return max(world.highest, world.bound) + 100 * BLOCK
 
@@ -321,7 +338,8 @@ def _repair_own_store(simulation):
     The operator vouches only to the repair that the store is the service's own: it has not kept every commit.
     """
     _repair_as_runbook_demands(simulation, " -e timelock_accept_identity=restored")
-    if simulation.screen.refused:  # It is on TimeLock by its record, and only the nodes' files are old.
+    # If the raise was not possible, the service is on TimeLock by its record, and only the nodes' files are old.
+    if simulation.screen.refused or simulation.world.store == INVALIDATED:
         _give_files_of_last_run(simulation)
 
 
@@ -334,10 +352,13 @@ def _repair_as_runbook_demands(simulation, options=""):
     action = "fast-forward" if parse(world.hosts[0].content).namespace else "raise"
     number = f" -e timelock_highest_issued={_find_safe_number(world)}"
     _type_run(simulation, f"repair.yml -e timelock_repair_action={action}{number}{options}")
-    if not simulation.screen.refused:
-        return
-    offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
-    if command := _choose_command(simulation, offers):
+    for _attempt in range(_MOST_REFUSALS):
+        if not simulation.screen.refused:
+            return
+        offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
+        command = _choose_command(simulation, offers)
+        if not command:
+            return
         _type_run(simulation, command + options)
 
 
