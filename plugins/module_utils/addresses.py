@@ -58,7 +58,10 @@ class AddressSet:
         self._addresses = {spelled(text) for text in named if "/" not in text}
         self._networks = [ipaddress.ip_network(text, strict=False) for text in named if "/" in text]
 
-    def __contains__(self, address: str) -> bool:
+    def __contains__(self, address: str | None) -> bool:
+        """An unknown address is in no set. PostgreSQL hides the addresses of other logins' sessions."""
+        if not address:
+            return False
         one = spelled(address)
         if one in self._addresses:
             return True

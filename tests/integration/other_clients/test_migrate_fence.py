@@ -125,7 +125,7 @@ def test_nodes_stay_held_while_their_login_cannot_be_let_in_again(lab, tmp_path)
             stranger.enter_context(lab.postgres.connect(service.name))
             logins.superuser(f"ALTER ROLE {logins.dba} NOCREATEROLE")
         assert "kvs-session-open" in run.codes, run.tail
-        assert any("restored, since the old database login" in line for line in run.verdict), run.tail
+        assert any("not undone, since the old database login" in line for line in run.verdict), run.tail
         assert services.store(service)[0] == ACTIVE and not logins.old_may_log_in()
         assert node.config_path.read_text().startswith("# held by") and node.process() is None
         logins.superuser(f"ALTER ROLE {logins.dba} CREATEROLE")

@@ -17,6 +17,11 @@ def test_a_set_holds_what_is_named_and_what_is_in_a_network_that_is_named():
     assert "10.0.0.5" not in AddressSet([])
 
 
+@pytest.mark.parametrize("hidden", ["", None])
+def test_a_session_whose_address_the_store_hides_is_from_nobody_known(hidden):
+    assert hidden not in AddressSet(["10.0.0.5", "0.0.0.0/0"])
+
+
 @pytest.mark.parametrize("text", ["cassandra-1", "10.0.0.0/33", ""])
 def test_what_is_no_address_is_not_taken_for_one(text):
     with pytest.raises(ValueError, match="IP|network"):
