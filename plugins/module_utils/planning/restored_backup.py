@@ -162,22 +162,47 @@ def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:
     free_nodes = [node for node in service.readable_nodes if node.mode != HELD]
     if refusal and any(node.reading.is_down for node in free_nodes):
         return [refusal]
-    if not count_lost_runs(service) or not any(node.is_down for node in free_nodes):
+    if not any(node.is_down for node in free_nodes):
         return []
 
     # The gate judges only a live bound. Here the nodes are on TimeLock, or wait for the bound to be live again.
+    alarm = _check_start_after_lost_runs(service) or _check_timelock_not_restored(service)
+    return [alarm] if alarm else []
+
+
+def _check_start_after_lost_runs(service: ServiceFacts) -> Refusal | None:
+    """Return an alarm if the record lacks runs, and nothing shows that the nodes' source is above what those led to."""
+    if not count_lost_runs(service):
+        return None
     repair = choose_repair(service)
     sign = find_sign_of_restore(service.store_reading, service.readings)
     alarm = Refusal(OLDER_STORE_CODE, f"{sign} A node that starts now may repeat timestamps.")
     if repair == INVALIDATE and not can_read_highest(service):
-        return [alarm]  # Nothing shows that the namespace is above what the lost runs have led to.
+        return alarm
+    # Somebody may only have dropped the record of an embedded service, which then serves on.
+    are_all_down = all(node.is_down for node in service.readable_nodes)
+    if repair == RAISE and are_all_down and not service.request.accept_identity:
+        return alarm
+    return None
+
+
+def _check_timelock_not_restored(service: ServiceFacts) -> Refusal | None:
+    """Return an alarm if a migrated service's store is from a backup, so that TimeLock may be from one too.
+
+    Such a TimeLock is above all that the store shows, just as an intact one is. The repair's jump covers both cases.
+    """
+    store = service.store_reading
+    if count_lost_runs(service):
+        sign = find_sign_of_restore(store, service.readings)
+    elif service.is_bound_invalidated and is_below_final_bound(store):
+        sign = f"The store was invalidated at {store.number}, but a later run has recorded {store.final_bound}."
+    else:
+        return None
     if service.request.accept_identity:
-        return []
-    if repair == RAISE and all(node.is_down for node in service.readable_nodes):
-        return [alarm]  # If a node served, somebody might only have dropped the record.
-    is_timelock_in_use = any(node.serves_on_timelock for node in service.nodes)
-    if repair == INVALIDATE and not is_timelock_in_use:
-        # A TimeLock that was restored with the store is above all that the store shows, just as an intact one is.
-        found = f"{sign} If TimeLock was restored too, a node that starts now repeats timestamps."
-        return [Refusal(OLDER_STORE_CODE, found, _REPAIR_FIRST)]
-    return []
+        return None
+    if any(node.serves_on_timelock for node in service.nodes):
+        return None  # Whatever a start on this counter can do has been done.
+    if choose_repair(service) != INVALIDATE:
+        return None  # The nodes' files are not all for TimeLock, a run is unfinished, or only the record is missing.
+    found = f"{sign} If TimeLock was restored too, a node that starts now repeats timestamps."
+    return Refusal(OLDER_STORE_CODE, found, _REPAIR_FIRST)

@@ -308,6 +308,8 @@ def _choose_command(simulation, offers):
         return _fill_in_number(offers[0].command, simulation) + adoption
     elif adoption and "Then migrate the service again" in text:
         return "migrate.yml" + adoption
+    elif adoption and "invalidated-after-rollback" in text:
+        return "repair.yml -e timelock_repair_action=accept" + adoption
     return None
 
 

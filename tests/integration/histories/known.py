@@ -333,7 +333,12 @@ CASES = {
     "no run starts nodes on an older store whose TimeLock may have been restored with it": _case(
         [MIGRATE, Backup("early", is_busy=True), Command("server_list.yml"),
          Restore(((STORE, "early"), (TIMELOCK, "early")), unasked="resume.yml")],
-        Edit("planning/restored_backup.py", "repair == INVALIDATE and not is_timelock_in_use"),
+        Edit("planning/restored_backup.py", "choose_repair(service) != INVALIDATE", "True"),
+    ),
+    "no rollback is offered for tables from before a later migration, since TimeLock may be as old": _case(
+        [MIGRATE, Backup("first"), Command("reverse.yml"), MIGRATE, Backup("second"),
+         Restore(((TABLES, "first"), (TIMELOCK, "second")), is_month_later=True, prefers_alternative=True)],
+        Edit("planning/restored_backup.py", "service.is_bound_invalidated and is_below_final_bound(store)"),
     ),
     "no run starts nodes on TimeLock below the bound that a later run has seen": _case(
         [MIGRATE, Backup("early"), killed("reverse.yml", "quiet_stop"), RESUME,
