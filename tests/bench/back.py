@@ -39,10 +39,10 @@ nodes do.
 
 A rollback has the longer outage because it must prove that nobody uses TimeLock any more, and TimeLock does not say who
 its clients are. So after the last node has stopped, the run [watches the namespace](procedures.md#the-rollback) for
-15 s, or for 70 s if the store may not show every client.
+15 s, to see that nobody takes a timestamp. It watches for 70 s if the store may not show every client's connection.
 
-While it watches the namespace, a rollback checks the store's sessions and writes the nodes' configuration. It sets the
-new bound and starts the nodes only afterwards.
+While a rollback waits to see that nobody uses the namespace, it checks the store's sessions and writes the nodes'
+configuration. It sets the new bound and starts the nodes only after that wait.
 
 - Machine: {machine}.
 - Load of the machine: {load}.

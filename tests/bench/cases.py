@@ -116,7 +116,8 @@ SECTION = f"""\
 ## One service
 
 `make bench` measures how much a migration adds to a plain restart of a service, and how long the plan of a large fleet
-takes. It runs for up to an hour, and has these cases:
+takes. The *plan* is the set of checks with which every run begins. `make bench` runs for up to an hour, and has these
+cases:
 
 | case | nodes |
 |---|---|
@@ -127,9 +128,9 @@ takes. It runs for up to an hour, and has these cases:
 | `plan` | 200, in services of {NODES_OF_A_PLANNED_SERVICE}, with one session each; they are only planned |
 | `cassandra` | as in `quick`, but the store is three replicas of Cassandra, listed in `cassandra_nodes` |
 
-The nodes are those of [the lab](maintainers/lab.md), and the three TimeLock servers are simulated. The stores are real,
-and all cases but the last use PostgreSQL. Everything runs on one machine, which is also the controller. Each migration
-gets a new service.
+The nodes and the three TimeLock servers are simulated, by the processes of [the test lab](maintainers/lab.md). The
+stores are real, and all cases but `cassandra` use PostgreSQL. Everything runs on one machine, which is also the
+controller. Each migration gets a new service.
 
 The table has two baselines to compare the collection with. The *bare playbook*, `tests/bench/bare.yml`, only restarts
 the service: it stops all nodes, starts one, and then starts the others. *Ping* is one run of `ansible -m ping` on the
@@ -142,7 +143,7 @@ Times are in seconds. If a row has several rounds, it shows their median.
 ### What the columns mean
 
 An observer outside the run notes when each node is told to stop. Once a node has been started, the observer asks it
-every 20 ms whether it serves. It measures the collection and the bare playbook in the same way.
+every 20 ms whether it serves, that is, answers requests. It measures a migration and a plain restart in the same way.
 
 - *Outage* is the time from the first order to stop until the first node serves again.
 - *Looks* is the part of the outage that the run spends listing the connections on Cassandra's hosts.

@@ -36,14 +36,14 @@ within a measurement. A service has three nodes, unless the row is about the num
 | case | input | size | at that size | at ten times that | ratio |
 |---|---|---|---|---|---|"""
 _LIMITS = """\
-In four cases the work is known to grow faster than the input:
+In four cases the collection's work is known to grow faster than the input:
 
 - *Many services share one Cassandra or one pooler.* The plan of each service lists the addresses of all the others.
 - *`--limit` leaves out many services.* With AtlasDB before 0.903.0, a note in each plan names all of those.
 - *Many nodes of one service are unreachable.* To find the fewest nodes that the operator must confirm as down, the run
   repeats its plan once for each unreachable node.
-- *The leader block is long.* Every node's file lists all nodes, so the input itself grows with the square of their
-  number.
+- *An embedded service has many nodes.* Every node's file lists all nodes as possible leaders, so the input itself grows
+  with the square of their number.
 
 The case `hosts` includes the time that Ansible takes to merge variables, for which it lists all hosts of the play again
 for each host. No case includes Ansible's work for each task, which [`make bench`](#one-service) measures."""
