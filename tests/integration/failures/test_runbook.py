@@ -12,7 +12,7 @@ from histories.faults import is_unfinished
 from histories.history import Command, Event, History
 from histories.kept_screens import EXAMPLE, SCREENS
 from histories.known import ABORT, MIGRATE, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
-from histories.reader import read_section
+from histories.reader import Reader, read_section
 from histories.runbook_reader import PLAYBOOK, RunbookReader
 from histories.simulation import Simulation
 from histories.world import CASSANDRA, INVALIDATED, POSTGRES, Violation
@@ -153,6 +153,28 @@ def test_an_abort_starts_the_nodes_of_an_active_store_without_timelock():
     simulation.world.has_timelock = False
     simulation.replay([ABORT])
     assert_up(simulation, EMBEDDED)
+
+
+@pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
+def test_the_nodes_of_an_invalidated_store_stay_down_until_timelock_is_back(playbook):
+    simulation = after([killed("migrate.yml", "read_back"), TIMELOCK_STOPS, Command(playbook)])
+    assert "Cause (timelock-unreachable)" in simulation.screen.text
+    assert not any(host.client for host in simulation.world.hosts)
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+def test_a_host_that_has_missed_the_migration_serves_nothing_at_boot_and_joins_without_an_outage(setup):
+    without_it = Command(f"migrate.yml -e timelock_confirmed_down={THREE}")
+    simulation = after([Event("die", THREE), without_it, Event("come_back", THREE)], setup)
+    world = simulation.world
+    *others, late = world.hosts
+    processes = [host.client for host in others]
+    assert late.client and not world.serves(late)
+
+    Reader(simulation).follow_runbook("A lost node comes back", late)
+
+    assert_up(simulation, ON_TIMELOCK)
+    assert all(host.client is process for host, process in zip(others, processes, strict=True))
 
 
 @pytest.mark.parametrize("heading", CASES)

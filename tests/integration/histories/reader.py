@@ -350,7 +350,7 @@ class Reader:
         for host in self._subjects:
             host.is_listed = False
 
-    @understands("Add it to the service's group")
+    @understands("Add it to the service's group(?:, unless it is still there)?")
     def _add_to_group(self):
         for host in self._subjects:
             host.is_listed = True
