@@ -311,7 +311,7 @@ CODES = {
         " 'The store was invalidated after a rollback' in the manual."
     ),
     "node-on-old-service": (
-        "Stop that node now: it still issues embedded timestamps from memory. Do not start it by hand: the next"
+        "Stop that node now: it may still issue embedded timestamps from memory. Do not start it by hand: the next"
         " migration switches it to TimeLock."
     ),
     "second-timestamp-service": (
