@@ -240,13 +240,17 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
 def _type_run(simulation, command, events_at=_no_events, follows_held_files=False):
     """Type the ``command``, and the starts on its last screen. Then turn to the held files that it has left."""
     simulation.type(command, events_at)
-    if "fence-login" in simulation.screen.refused and "Enable it again" in simulation.screen.text:
-        simulation.note_manual_step("enable the login that a fence has disabled.")
-        enable_old_login(simulation.world)
+    _enable_login_if_told(simulation)
     _type_printed_starts(simulation)
     if follows_held_files:
         follow_held_files(simulation)
     simulation.world.pass_time(700)
+
+
+def _enable_login_if_told(simulation):
+    if "Enable it again before the run" in simulation.screen.text:
+        simulation.note_manual_step("enable the login that a fence has disabled.")
+        enable_old_login(simulation.world)
 
 
 def _type_printed_starts(simulation):
@@ -283,6 +287,7 @@ def _choose_command(simulation, offers):
         # The runbook says that no repair brings back a fence's logins.
         simulation.note_manual_step("the node's log. It enables the login that a fence has disabled.")
         enable_old_login(world)
+    _enable_login_if_told(simulation)
     servers_in_file = re.findall(r"https://[\d.]+:8421", world.hosts[0].content.decode())
     if "config-other-timelock" in text and servers_in_file:
         simulation.note_manual_step("correct timelock_server_urls.")
