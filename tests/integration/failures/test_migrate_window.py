@@ -23,7 +23,7 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("faults")
 
-LOOKED_AT = (*PUT_BACK, "deaf_to_its_stop")
+LOOKED_AT = (*PUT_BACK, "deaf_to_its_stop", "swapped_database")
 
 
 @pytest.fixture(scope="module")
@@ -84,7 +84,7 @@ def story(lab, tmp_path_factory):
         (kept,) = deaf.config_path.parent.glob(".install.yml.timelock-kept-*")
         told.deaf.append((deaf.process(), kept.read_text()))
         told.status = services.play("status.yml")
-        told.second = services.play("migrate.yml")
+        told.second = services.play("migrate.yml", "-e", 'timelock_accept_identity="the copy has every commit"')
         yield told
 
 
@@ -113,14 +113,26 @@ def test_a_service_that_fails_before_the_invalidation_is_put_back(story, name):
     mode = "leader" if service.settings.leader else "embedded"
     assert {story.modes[node.name] for node in service.nodes} == {mode}
     # A node that did not come back while the fault lasted leaves the service unfinished, its lock with the run, and
-    # what was staged and kept for its start. The lock in a database that has been replaced is one of the other.
+    # what was staged and kept for its start.
     finished = f"{service.name}: restored: the service runs as before." in story.first.verdict
     after = dict(story.after[name])
     if not finished:
         after["files"] = _but(_but(after["files"], ".timelock-staged"), ".timelock-heritage")
     for what, before in story.before[name].items():
-        if what != "holders" or (finished and name != "swapped_database"):
+        if what != "holders" or finished:
             assert after[what] == before, what
+
+
+@pytest.mark.refuses("kvs-identity")
+def test_a_service_whose_database_is_swapped_stays_held_since_the_copy_may_be_an_older_one(story):
+    name = "swapped_database"
+    service = story.faults.service(name)
+    (node,) = service.nodes
+    said = [line for line in story.first.verdict if line.startswith(f"{service.name}: in step ")]
+    assert any(": kvs-identity: " in line for line in said), said or story.first.tail
+    assert story.stores[name] == ACTIVE
+    assert node.name in story.held and story.modes[node.name] is None
+    assert story.after[name] == story.before[name] | {"files": ANY, "holders": ANY}
 
 
 def _but(files: dict, part: str) -> dict:
@@ -191,7 +203,8 @@ def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_
     failed = {name: end for name, end in ends.items() if end["outcome"] == "failed"}
     assert 0 < len(failed) < len(ends)
     for end in failed.values():
-        assert end["failure"]["msg"] in page and f"After the failure: {end['left']}." in page
+        message, *_pointer = end["failure"]["msg"].partition(" in the manual")  # The page has a path in its place.
+        assert message in page and f"After the failure: {end['left']}." in page
     down = {name for name, end in ends.items() if end["down_since"]}
     served = {name for name, end in ends.items() if end["outage_seconds"]}
     assert not down & served

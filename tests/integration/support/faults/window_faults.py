@@ -44,7 +44,6 @@ PUT_BACK = {
     "ended_session": "kvs-unreachable",
     "port_of_another": "port-still-open",
     "lost_node": "node-lost",
-    "swapped_database": "kvs-identity",
 }
 LEFT_HELD = {"serves_without_timelock": ("restart_first", "node-not-on-timelock")}
 """In which step that is noticed, and how it is called."""
