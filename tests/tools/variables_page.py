@@ -63,8 +63,9 @@ PARTS = (
         "TimeLock and the run",
         "These variables say how to reach TimeLock, and how a run behaves. Set them for the group `all`, or with `-e`,"
         " unless the description says otherwise.\n\n"
-        "Some may also be set for the group of one service: `timelock_adopt_namespace`, `timelock_ignore_sessions`,"
-        " `timelock_kvs_known_clients`, `timelock_kvs_poolers`, and those whose name begins with `timelock_accept_`.",
+        "You can also set the following variables for the group of one service: `timelock_adopt_namespace`,"
+        " `timelock_ignore_sessions`, `timelock_kvs_known_clients`, `timelock_kvs_poolers`, and every variable whose"
+        " name begins with `timelock_accept_`.",
     ),
     Part(
         "timelock_server",

@@ -29,15 +29,17 @@ argument_specs:
       atlasdb_runtime_config_path:
         type: str
         default: ""
-        description: The service's runtime configuration file, if it has a second file with a block for AtlasDB.
+        description: The path of the service's runtime configuration file on the node. Some services have this second
+          file of AtlasDB settings, which AtlasDB reloads while it runs.
       atlasdb_validate_command:
         type: str
         default: ""
         description:
-          - The service's own command that validates its configuration, such as V(java -jar orders.jar check %s). It
-            must accept the new configuration before any node stops. C(%s) stands for the new file, and C(%r) for the
-            new runtime file.
-          - The command runs without a shell, as the service's user, with its working directory and its environment.
+          - The service's own command that validates its configuration, such as V(java -jar orders.jar check %s). The
+            run stops no node unless this command accepts the new configuration. In the command, C(%s) stands for the
+            new version of O(atlasdb_config_path), and C(%r) for the new version of O(atlasdb_runtime_config_path).
+          - The validation command runs without a shell. It runs as the service's user, with the service's working
+            directory and environment.
       atlasdb_config_template:
         type: str
         default: ""
@@ -45,29 +47,30 @@ argument_specs:
           - A Jinja2 template on the controller, by its absolute path. It must render the whole file
             O(atlasdb_config_path), configured for TimeLock. Without a template, the collection edits the file on the
             node.
-          - Do not deploy the rendered file yourself before the migration. A node that starts with it uses TimeLock
-            while the other nodes are still embedded, which corrupts the data.
-          - The plan checks the rendered file, and refuses with C(config-template) if it is not a correct configuration
-            for TimeLock. The template does not cover O(atlasdb_runtime_config_path), which the collection still edits
-            on the node.
+          - Do not deploy this template yourself before the migration. A node that starts with a file from this template
+            uses TimeLock while the other nodes are still embedded, which corrupts the data.
+          - The plan renders your template, and refuses with C(config-template) if the result is not a correct
+            configuration for TimeLock. The template does not cover O(atlasdb_runtime_config_path), which the collection
+            still edits on the node.
       atlasdb_config_root:
         type: str
         default: ""
-        description: Where the AtlasDB block is in the configuration file, such as V(/atlasdb) or V(install.atlas). By
-          default the collection finds it.
+        description: The key under which the service's configuration file has AtlasDB's settings, such as V(/atlasdb) or
+          V(install.atlas). By default the collection finds the key itself.
       atlasdb_runtime_config_root:
         type: str
         default: ""
-        description: Where the AtlasDB block is in the runtime configuration. By default the collection finds it.
+        description: The key under which the service keeps AtlasDB's runtime configuration, which is the settings that
+          AtlasDB reloads while it runs. By default the collection finds the key itself.
       atlasdb_version:
         type: str
         default: ""
         description:
           - The version of the service's AtlasDB client library, such as V(0.905.0). The collection needs it because
             versions of AtlasDB expect TimeLock's servers in different places of the configuration.
-          - By default the collection reads the version from the names of the jar files in O(atlasdb_library_paths). For
-            a service in Palantir's SLS layout, it also reads C(service/lib). If it finds no version, the plan refuses
-            with C(config-version-unknown).
+          - By default the collection reads the version from the names of the jar files in O(atlasdb_library_paths). If
+            the service is packaged in Palantir's layout, with C(service/bin/init.sh), the collection also looks in
+            C(service/lib). If it finds no version, the plan refuses with C(config-version-unknown).
       atlasdb_library_paths:
         type: list
         elements: path
@@ -83,11 +86,13 @@ argument_specs:
             value, or if the value in the file is encrypted. Keep passwords in a vault.
           - The keys for both PostgreSQL and Cassandra are C(hosts), C(port), C(user), C(password), C(ca_path),
             C(client_cert), C(client_key) and C(validate_certs).
-          - PostgreSQL also has the keys C(database), C(table_prefix), C(search_path), C(sslmode) and C(service_user).
-            If C(user) is not the service's own login, C(service_user) names the service's login.
-          - Cassandra also has the keys C(keyspace), C(thrift_port), C(tls), C(verify_names) and C(service_login). Set
-            C(service_login) only if you use O(atlasdb_kvs_new_login) and the service's present login is encrypted in
-            its file. It takes that login's C(username) and C(password).
+          - For PostgreSQL only, this dictionary also takes the keys C(database), C(table_prefix), C(search_path),
+            C(sslmode) and C(service_user). If you set C(user) to a login other than the service's own, put the
+            service's login into C(service_user).
+          - For Cassandra only, this dictionary also takes the keys C(keyspace), C(thrift_port), C(tls), C(verify_names)
+            and C(service_login). Set C(service_login) only if you use O(atlasdb_kvs_new_login) and the service's
+            present login is encrypted in its configuration file. C(service_login) takes the C(username) and C(password)
+            of the present login.
           - The key C(namespace) is the service's namespace on TimeLock. It is used only if the configuration file has a
             placeholder in place of the namespace.
       atlasdb_config_harmless_keys:
@@ -97,20 +102,22 @@ argument_specs:
         description:
           - Keys of the service's AtlasDB configuration that the plan shall accept although it does not know them. The
             plan refuses an unknown key, because the key might select another database or namespace.
-          - List a key here only if it changes neither the database nor the namespace. Spell it as the refusal does,
-            such as V(keyValueService.connection.testQuery). The plan and the report name the keys that you have listed.
-          - You can also list the name of a Java option that the plan refuses as unknown. The plan still refuses an
-            option that would undo the run's edit of the configuration file.
+          - List a key here only if it changes neither the database nor the namespace. Spell the key as the plan does
+            when it refuses the key, such as V(keyValueService.connection.testQuery). The plan and the report name the
+            keys that you have listed.
+          - If the plan refuses one of the service's Java options as unknown, you can list the option's name in this
+            variable. Even a listed option is refused if it would undo the run's edit of the configuration file.
       atlasdb_kvs_new_login:
         type: dict
         default: {}
         description:
           - A new database login for the service. Setting it turns on the fence, which locks out any client that you
             have forgotten, such as a nightly job with a copy of the old configuration.
-          - The migration writes the new login into the nodes' configuration. When all nodes have stopped, it disables
-            the old login, and only then reads the bound.
-          - Create the new login beforehand, with the rights of the old one. The collection itself needs a third login
-            that may disable the old one. Name that third login in O(atlasdb_kvs_overrides).
+          - The migration writes the database login from this variable into the nodes' configuration. When all nodes
+            have stopped, the migration disables the service's old login, and only then reads the bound.
+          - Before the migration, create the new database login with the same rights as the service's old login. The
+            collection also needs a separate login for itself, with the right to disable the old login. Name the
+            collection's login in O(atlasdb_kvs_overrides).
           - Set this variable for the group of a service, and keep the password in a vault.
         options:
           username:
@@ -150,13 +157,14 @@ argument_specs:
         type: str
         default: ""
         version_added: 0.4.0
-        description: The context of C(kubectl) that has the workload. By default it is the current one.
+        description: The C(kubectl) context with which the run reaches the service's Deployment or StatefulSet. By
+          default the run uses the current context.
       atlasdb_kubernetes_namespace:
         type: str
         default: ""
         version_added: 0.4.0
-        description: The Kubernetes namespace of the workload. By default it is the default namespace of the C(kubectl)
-          context.
+        description: The Kubernetes namespace of the service's Deployment or StatefulSet. By default it is the default
+          namespace of the C(kubectl) context.
       atlasdb_kubernetes_container:
         type: str
         default: ""
@@ -167,10 +175,10 @@ argument_specs:
         default: {}
         version_added: 0.6.0
         description:
-          - Needed only if an init container generates the configuration file from a template, and the collection cannot
-            identify the template by its file name.
-          - Each key of this dictionary is the path of a generated configuration file. Its value is the path of the
-            template in the init container.
+          - Tells the collection from which template an init container generates the service's configuration file. Set
+            this variable only if the collection cannot identify the template by its file name.
+          - Each key of this dictionary is the path of a configuration file that an init container generates. The value
+            is the path of that file's template inside the init container.
       atlasdb_kubernetes_paused:
         type: list
         elements: str
@@ -179,14 +187,16 @@ argument_specs:
         description:
           - The tools that you have paused for the run. The plan refuses a workload that another tool manages, because
             that tool could undo the run's changes. Pause the tool first, and then name it here.
-          - The names of the known tools are V(argocd), V(flux), V(keda), V(external-secrets) and V(config-sync). Name
-            any other owner of the workload as C(KIND/NAME), or by its C(KIND) alone.
+          - In this list, you can use the tool names V(argocd), V(flux), V(keda), V(external-secrets) and
+            V(config-sync). If anything else owns the service's Deployment or StatefulSet, list the owner as
+            C(KIND/NAME), or by its C(KIND) alone.
       atlasdb_kubernetes_watch_seconds:
         type: int
         default: 5
         version_added: 0.5.0
-        description: How many seconds a run waits between holding a workload and stopping its pods. During that time it
-          checks that no other tool overwrites the held configuration. The pods keep serving.
+        description: How many seconds a run waits between holding a service on Kubernetes and stopping its pods. To hold
+          the service, the run replaces its configuration with one that AtlasDB rejects. During the wait, the run checks
+          that no other tool overwrites this replacement. The pods keep serving.
       atlasdb_start_command:
         type: str
         default: ""
@@ -202,8 +212,9 @@ argument_specs:
         default: ""
         description:
           - The file with the service's process ID. It is required with O(atlasdb_service_manager=command).
-          - The manager V(sls) reads every C(var/run/*.pid) by default, and V(sysvinit) reads C(/var/run/UNIT.pid). The
-            other managers do not use a pid file.
+          - If O(atlasdb_service_manager) is V(sls), the run reads every C(var/run/*.pid) by default. If it is
+            V(sysvinit), the default is C(/var/run/UNIT.pid). Apart from these two and V(command), no service manager
+            uses a pid file.
       atlasdb_manager_user:
         type: str
         default: ""
@@ -222,8 +233,8 @@ argument_specs:
         description:
           - The TCP ports on which the service listens. For a container, give either its own ports or the published
             ones.
-          - The plan checks that the node's process listens on these ports. After the stop, the run checks that nothing
-            listens on them.
+          - The plan checks that the node's process listens on these ports. After it has stopped the node, the run
+            checks that nothing listens on them.
           - If you set neither this variable nor O(atlasdb_health_url), the run waits after a start until the node
             listens on the ports that it had before its stop.
       atlasdb_health_url:
@@ -231,7 +242,8 @@ argument_specs:
         default: ""
         description:
           - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and follows
-            a redirect on the same host. Without it, a node counts as serving once its process answers at its ports.
+            a redirect on the same host. If you set no URL, a node counts as serving once its process answers at its
+            ports.
       atlasdb_health_login:
         type: dict
         default: {}
@@ -269,12 +281,13 @@ argument_specs:
         description:
           - The service's log on the node, as a file, a folder, or a pattern with C(*). If a node fails to start, the
             error shows the last lines that it has logged, with secrets masked.
-          - Without this variable, the run reads the journal of a systemd unit, or C(var/log) of a service in the SLS
-            layout.
+          - If you give no path, the run reads the log from the journal of the service's systemd unit. For a service
+            that is packaged in Palantir's layout (O(atlasdb_service_manager=sls)), the run reads the folder C(var/log).
       atlasdb_stop_timeout:
         type: int
         default: 120
-        description: Seconds to wait until the service has ended. After half of this time, its processes get a SIGTERM.
+        description: How many seconds the run waits for a node to stop. After half of this time, the node's remaining
+          processes get a SIGTERM.
       atlasdb_stop_kill:
         type: bool
         default: false
@@ -284,8 +297,8 @@ argument_specs:
       atlasdb_start_timeout:
         type: int
         default: 300
-        description: How many seconds to wait for a started node to serve. The same limit then applies to the wait for
-          the service's first timestamp.
+        description: How many seconds to wait for a started node to serve. The run then waits up to the same number of
+          seconds for the service to issue a timestamp.
       atlasdb_restart_seconds:
         type: float
         default: 0
@@ -297,8 +310,8 @@ argument_specs:
         description:
           - A task file on the controller that runs for each node before the node stops. Use this hook to take the node
             out of a load balancer, for example.
-          - The time that these tasks take counts towards the outage. If one fails, the run undoes its changes to the
-            service.
+          - The time that the tasks in this file take counts towards the outage. If a task fails, the run undoes its
+            changes to the service.
       atlasdb_after_start_tasks:
         type: str
         default: ""
@@ -306,4 +319,4 @@ argument_specs:
           - A task file on the controller that runs for each node after the node has started. Use this hook to return
             the node to a load balancer, for example. It also runs when a failed run starts a node again with its old
             configuration.
-          - If one of these tasks fails, the run fails with C(hook-failed). The next run repeats the task file.
+          - If a task in this file fails, the run fails with C(hook-failed). The next run executes the file again.

@@ -56,8 +56,9 @@ argument_specs:
             others must be enough to elect a leader, the node that issues the timestamps.
           - When the node that issues the timestamps (the leader) stops, requests stall until the others have elected a
             new one. The run stops the leader last, so that there is only one election.
-          - A rolling rehearsal tests less than a full one. The nodes are never all down, so it does not read the bound
-            at which the service stopped, and does not check that nobody else is connected to the store.
+          - A rehearsal that restarts one node at a time tests less than one that stops all nodes. Because some nodes
+            are always up, the rehearsal cannot read the bound of a stopped service. It also does not check that nobody
+            else is connected to the store.
       timelock_rehearse_closes_store:
         type: bool
         default: false
@@ -66,8 +67,9 @@ argument_specs:
           - Whether a rehearsal closes the store. A closed store has a mark on its timestamp table. Embedded nodes work
             as before, but a node that gets its configuration for TimeLock too early does not serve, and so cannot
             corrupt the data.
-          - You cannot combine this with O(timelock_rehearse_rolling), because all nodes must be down. On PostgreSQL,
-            AtlasDB before 0.253.2 ignores the mark, so closing the store does not protect such a service.
+          - You cannot combine this variable with O(timelock_rehearse_rolling), because the run marks the store only
+            while all nodes are down. The mark does not protect a service that uses PostgreSQL with AtlasDB before
+            0.253.2, because those versions ignore it.
 
   status:
     short_description: Show the state of each service
@@ -83,8 +85,8 @@ argument_specs:
         description:
           - Whether the playbook C(status) takes a timestamp from each service's namespace. That is the only way to read
             TimeLock's counter. With V(false), the status skips the checks that need the counter.
-          - The variable also decides whether other playbooks take such a timestamp when they check the service at their
-            end. A plan ignores it.
+          - Other playbooks check the service after their last step. This variable also decides whether that check takes
+            a timestamp from TimeLock. A plan ignores the variable.
       timelock_history_hours:
         type: int
         default: 0
@@ -102,18 +104,18 @@ argument_specs:
         description:
           - Set this to V(true) to roll a service back although TimeLock and its data are lost. It applies to the
             playbooks C(reverse), C(resume) and C(abort).
-          - Such a rollback cannot ask TimeLock for its last timestamp, so it relies on your number in
-            O(timelock_highest_issued). The report says that this number was not proved.
+          - If TimeLock is lost, a rollback cannot ask it for its last timestamp. The rollback relies instead on the
+            number that you give in O(timelock_highest_issued). The report says that the run has not proved your number.
       timelock_highest_issued:
         type: str
         default: ""
         description:
           - A number that no timestamp of the service has ever exceeded. A repair, or a rollback with O(timelock_lost),
             makes sure that all later timestamps are above it.
-          - A number that is too low corrupts the data. A number that is far too high stalls AtlasDB's sweep of old
-            data.
-          - A rollback without TimeLock does not need this number if the run can prove that no node was ever on
-            TimeLock.
+          - If you set this variable too low, the data will be corrupted. If you set it far too high, AtlasDB's
+            background deletion of old data (its sweep) stalls.
+          - Even with O(timelock_lost), a rollback does not need this variable if the run can prove that no node was
+            ever on TimeLock.
 
   rename:
     short_description: Move a service to another namespace on TimeLock
@@ -157,8 +159,9 @@ argument_specs:
       timelock_release_lock:
         type: str
         default: ""
-        description: The name of a run that has died, as the playbook C(status) shows it. With this variable, the
-          playbook C(repair) releases the locks of that run and does nothing else. Other playbooks ignore it.
+        description: The name of a run that has died, as the playbook C(status) shows it. A run locks each service that
+          it changes, to keep other runs out. If you set this variable, the playbook C(repair) releases the dead run's
+          locks and does nothing else. Other playbooks ignore the variable.
 
   first_plan:
     short_description: Plan a procedure, and the reference of all variables
@@ -200,8 +203,9 @@ argument_specs:
         description:
           - Set this if a node cannot reach TimeLock or its store until the migration begins. The value is your reason,
             such as V(a hook opens the firewall). You can set it for a node, for a service, or for all hosts.
-          - With this variable, the plan does not test the node's connections, and only warns of a fault in its key
-            store or trust store. The plan and the report list the connections as not checked, with your reason.
+          - If you set this variable, the plan does not test whether the node can connect to TimeLock and to its store.
+            A fault in the node's TLS key store or trust store then causes only a warning. The plan and the report list
+            the connections as not checked, and quote the variable's value as the reason.
       timelock_client_cert:
         type: str
         default: ""
@@ -218,16 +222,16 @@ argument_specs:
       timelock_timeout:
         type: float
         default: 30
-        description: The timeout of each task that calls TimeLock, in seconds. It includes elections and retries.
+        description: The timeout of each task that calls TimeLock, in seconds. The time includes retries, and any wait
+          while TimeLock's servers elect their leader.
       timelock_via:
         type: str
         default: ""
         description:
           - A jump host, for a controller that cannot reach the stores and TimeLock directly. Name a host of the
             inventory, and set the variable for all hosts.
-          - The controller tunnels its connections through that host's SSH server, with the login that Ansible uses
-            there. The work is still done on the controller, so the jump host needs no Python packages or certificates
-            for it.
+          - The controller tunnels its connections through the jump host's SSH server, with the login that Ansible uses
+            for that host. The jump host only forwards the connections, so it needs no Python packages or certificates.
       timelock_via_kubernetes:
         type: list
         elements: str
@@ -243,8 +247,9 @@ argument_specs:
         description:
           - A host that connects to the stores and to TimeLock in place of the controller. By default the controller
             does that itself, through O(timelock_via) if that is set.
-          - Only the playbook C(status) accepts a host other than the controller here. Every other playbook refuses it
-            with C(delegate-elsewhere), so use O(timelock_via) for them.
+          - Only the playbook C(status) lets you set this variable to a host other than the controller. Every other
+            playbook then refuses to run (C(delegate-elsewhere)). For those playbooks, name a jump host in
+            O(timelock_via) instead.
           - The host that you name needs the packages of the collection's C(requirements.txt), and the files that
             O(timelock_ca_path) and similar variables name.
       timelock_pipelining:
@@ -261,24 +266,26 @@ argument_specs:
         description:
           - Who invalidates the bound. With V(manual), the run does it. With V(automated), the service's own AtlasDB
             client does it when the first node starts, and the run checks the result. Set it for the group of a service.
-          - Some old versions of AtlasDB cannot invalidate the bound themselves. The plan refuses V(automated) for them,
-            with C(migration-unsuitable).
+          - Some old versions of AtlasDB cannot invalidate the bound themselves. If a service has one of those versions,
+            the plan refuses O(timelock_migration=automated) with C(migration-unsuitable).
       timelock_client_log:
         type: str
         default: ""
         description:
-          - The path of the service's log on the nodes, for O(timelock_migration=automated). If you set it, the run also
-            checks that the AtlasDB client has logged its migration.
-          - AtlasDB before 0.318.0 logs less of its migration, and the run allows for that. On Cassandra it logs only
-            that it has saved the bound, and on PostgreSQL it logs nothing.
+          - The path of the service's log on the nodes. It is used with O(timelock_migration=automated), where the
+            AtlasDB library in the service performs the migration. If you set the path, the run also checks that the log
+            reports this migration.
+          - The run expects fewer log lines from AtlasDB before 0.318.0. When those versions migrate a Cassandra store,
+            they log only that they have saved the bound. When they migrate a PostgreSQL store, they log nothing.
       timelock_side_by_side:
         type: int
         default: 1
         description:
           - How many services migrate at the same time, each with its own outage and without waiting for the others.
             V(0) means one service for each processor of the controller. Ansible's C(--forks) limits the number.
-          - If more than one service may migrate at a time, the last number of O(timelock_waves) is ignored. With the
-            waves V([1, 5]), one service migrates first, and then all others migrate side by side.
+          - If this variable lets several services migrate at a time, the run ignores the last number in the list
+            O(timelock_waves). For example, if that list is V([1, 5]), one service migrates first. All others then
+            migrate side by side, and not in groups of five.
       timelock_max_failed_services:
         type: int
         default: 0
@@ -287,7 +294,8 @@ argument_specs:
         type: float
         default: 300
         description: For how many seconds the run trusts its proof that all nodes are down. If the proof is older than
-          that, the run neither invalidates the bound nor disables the old database login.
+          that, the run does not invalidate the bound. If you use O(atlasdb_kvs_new_login), the run does not disable the
+          service's old database login either.
       timelock_window_limit:
         type: float
         default: 0
@@ -295,8 +303,8 @@ argument_specs:
           - How many seconds a service may be down before its bound is invalidated. If the run takes longer to get
             there, it starts the nodes again with their old configuration, and fails with C(window-too-long). V(0) means
             no limit.
-          - The limit does not cover the part of the outage after the invalidation, in which the nodes start on
-            TimeLock.
+          - This variable limits only the part of the outage before the bound is invalidated. It does not limit the time
+            that the nodes then take to start on TimeLock.
       timelock_reverse_margin:
         type: int
         default: 10000000
@@ -304,47 +312,53 @@ argument_specs:
       timelock_quiet_seconds:
         type: float
         default: 15
-        description: How many seconds a rollback or a rename waits after the stop, to check that no other client takes
-          timestamps from the service's namespace. The service is down during that time.
+        description: How many seconds a rollback waits after it has stopped the nodes, to check that no other client
+          takes timestamps from the service's namespace. The playbook C(rename_namespace) waits in the same way. The
+          service is down during that time.
       timelock_idle_seconds:
         type: float
         default: 70
         description:
-          - How many seconds a rollback or a rename waits to see that no other client takes timestamps, if the store
-            cannot list all of its clients, as on Cassandra. It then replaces the shorter O(timelock_quiet_seconds).
-          - The wait must be long enough for an idle client to give itself away. Such a client takes a timestamp once a
-            minute. If your services set a longer C(punchIntervalMillis), raise this value above it.
+          - How many seconds a rollback or the playbook C(rename_namespace) waits, to check that no other client takes
+            timestamps. This wait applies if the store cannot list all of its clients, as can happen with Cassandra. The
+            run then uses it in place of the shorter O(timelock_quiet_seconds).
+          - The run can detect an idle AtlasDB client only when the client takes a timestamp, which it does once a
+            minute. If your services set a longer interval in C(punchIntervalMillis), make this variable longer than
+            that interval.
       timelock_reverse_on_failure:
         type: bool
         default: true
         description:
           - Whether a migration rolls back by itself if no node starts on TimeLock, or if TimeLock becomes unavailable
-            before the first start. The service then serves as before, and the run fails. In the same cases, a rename
-            returns to the old namespace.
-          - With V(false), the run fails without rolling back. The nodes that it has not tried to start stay held until
-            the next run.
+            before the first node is started. After the rollback, the service serves as before, and the run fails. In
+            the same two cases, the playbook C(rename_namespace) returns the service to its old namespace.
+          - If you set this variable to V(false), a migration that cannot start a node on TimeLock fails without rolling
+            back. Any node that the run has not tried to start stays held until the next run.
       timelock_reverse_opens_store:
         type: bool
         default: false
         version_added: 0.6.0
         description:
-          - Whether a rollback leaves the store open, so that AtlasDB's own migration can work on it later. No playbook
-            of this collection needs that. The variable also applies to an automatic rollback.
-          - By default a rollback closes the store, so that a node which starts with a configuration for TimeLock does
-            not serve. On an open store, such a node would serve beside the embedded nodes, and timestamps would go
-            back.
-          - Before it opens the store, the run watches for O(timelock_idle_seconds) that no node with a configuration
-            for TimeLock is waiting to migrate it. The service is up during that time.
-          - The variable does not open the store of a service that is already rolled back.
+          - Whether a rollback leaves the store open, which means that AtlasDB's own automated migration can migrate the
+            store later. No playbook of this collection needs an open store. The variable also applies to an automatic
+            rollback.
+          - By default a rollback closes the store. That is, it marks the store so that a node with a configuration for
+            TimeLock does not serve. Without the mark, that node would serve beside the embedded nodes, and timestamps
+            would go back.
+          - A node with a configuration for TimeLock may be waiting to migrate the store by itself. The run therefore
+            checks that there is no such node before it lets AtlasDB migrate the store again. The check lasts for
+            O(timelock_idle_seconds), and the service is up during that time.
+          - This variable takes effect only during a rollback. It does not change the store of a service that is already
+            rolled back.
       timelock_start_together:
         type: bool
         default: false
         description:
           - Whether all nodes of a service start at once. By default one node starts first, and the others start when it
             serves.
-          - The run checks each node in the same way, whether the nodes start together or not. If no node serves,
-            O(timelock_reverse_on_failure) decides whether the run rolls back. This variable has no effect with
-            O(timelock_migration=automated).
+          - Starting all nodes at once does not change the checks that the run makes on each node. If no node serves
+            after its start, O(timelock_reverse_on_failure) decides whether the run rolls back. This variable has no
+            effect with O(timelock_migration=automated).
       timelock_steady_seconds:
         type: float
         default: 30
@@ -352,8 +366,9 @@ argument_specs:
         description:
           - For how many seconds every node must have served before its service counts as done. This catches a node that
             crashes soon after its start. The service is up during that time.
-          - A run waits for this time after its first group of services (O(timelock_waves)), and once more at its end.
-            With V(0) it does not wait, but still checks every node at its end.
+          - A run waits for this number of seconds after it has migrated its first group of services (see
+            O(timelock_waves)), and once more at its end. If you set V(0), the run does not wait, but still checks every
+            node at its end.
       timelock_store_timeout:
         type: float
         default: 60
@@ -364,8 +379,8 @@ argument_specs:
         default: 15
         description:
           - How many seconds to wait for the store to close the sessions of the stopped nodes.
-          - The run waits just as long after a store was unavailable. That gives any client outside the inventory time
-            to reconnect, so that the run can find it.
+          - If a store has been unavailable, the run also waits for this number of seconds after the store is back. Any
+            client that is missing from the inventory then has time to reconnect, so that the run can find the client.
       timelock_ignore_sessions:
         type: list
         elements: dict
@@ -392,9 +407,10 @@ argument_specs:
           - The addresses or networks of other programs that may stay connected to Cassandra during the outage, such as
             V(10.0.3.17) or V(10.1.0.0/16). List only clients that belong to no service in C(atlasdb_services). Never
             list the address of one of the service's own nodes.
-          - The run looks for connections to Cassandra on the hosts of the group C(cassandra_nodes), if you have that
-            group. A connection from an address that is neither a known node's nor in this list stops the run. The same
-            applies to a connection pooler whose hosts are in the group C(postgres_poolers).
+          - If your inventory has the group C(cassandra_nodes), the run looks on those hosts for connections to
+            Cassandra. If it has the group C(postgres_poolers), the run looks on those hosts for connections to the
+            pooler. Each connection must come from a known node or from an address in this variable. Any other
+            connection stops the run.
       timelock_kvs_poolers:
         type: list
         elements: str
@@ -409,11 +425,11 @@ argument_specs:
         type: str
         default: ""
         description:
-          - Lets a run continue when it cannot prove something, such as that no process of the service is left. Check it
-            yourself first, because a mistake can corrupt the data. The variable does not override a proof that has
-            failed, as when the run sees such a process.
-          - The variable's value is a sentence that says what you have checked, and the report prints it. A mere yes or
-            no is refused with C(reason-missing).
+          - Lets a run continue when it cannot prove something, such as that no process of the service is left. First
+            check for yourself what the run could not prove, because a mistake can corrupt the data. The variable does
+            not help if the run has found a fault, such as a process that is still running.
+          - Set this variable to a sentence that says how you have checked what the run could not prove. The report
+            prints your sentence. A mere yes or no is refused with C(reason-missing).
       timelock_confirmed_down:
         type: list
         elements: str
@@ -423,24 +439,27 @@ argument_specs:
           - The nodes that you confirm to be down, when the run cannot prove it itself. An example is a node whose host
             is dead. Give it with C(-e), and not in the inventory, where it would still apply after the node has come
             back.
-          - Each node that you name here must stay down until the run has finished, and must never start with an
-            outdated configuration. Otherwise it can corrupt the data. All other checks still apply.
-          - If the run cannot reach a confirmed node, it removes the node from its list of the service's nodes. The
-            report says so.
-          - A refusal may also tell you to confirm something that is not a node. That is either an unknown client, by
-            the name that C(second-timestamp-service) gives it, or an unreachable host of C(cassandra_nodes) to which no
-            client of the service is connected.
+          - Each node that you list in this variable must stay down until the run has finished, and must never start
+            with an outdated configuration. A node that breaks either rule can corrupt the data. The run still makes all
+            its other checks.
+          - If the run cannot reach a node that you list in this variable, the run no longer counts it among the
+            service's nodes. The report says that the node was removed.
+          - An error message may also tell you to list something other than a node in this variable. One case is an
+            unknown AtlasDB client, which you list by its name in the error C(second-timestamp-service). The other case
+            is an unreachable host in the group C(cassandra_nodes). List that host only if no client of the service is
+            connected to it.
       timelock_accept_identity:
         type: str
         default: ""
         description:
           - Lets a run continue although the service's database is not the one that the last run saw, as after a
             failover or a move. The value is your reason, which the plan shows.
-          - Set it only if the new database has everything that the old one had committed. Otherwise timestamps can
-            repeat. Never set it if TimeLock was restored from a backup too, or if the database is a copy of another
-            installation's.
-          - You need it to resume an unfinished run that is refused with C(kvs-identity). You also need it to start
-            embedded nodes whose database was moved, if the status reports C(bound-below-record).
+          - After a failover or a move of the database, set this variable only if the new database has everything that
+            the old one had committed. If a commit is missing, timestamps can repeat. Never set the variable if TimeLock
+            was restored from a backup too, or if the database is a copy of another installation's.
+          - You need this variable to resume an unfinished run that is refused with C(kvs-identity). You also need it if
+            the playbook C(status) reports C(bound-below-record) after you have moved the database, and you want to
+            start the embedded nodes.
       timelock_accept_start_risk:
         type: str
         default: ""
@@ -448,8 +467,8 @@ argument_specs:
         description:
           - Lets a run continue although the plan predicts that a node will not start again. The value is your reason,
             such as V(a hook installs the new password). The plan and the report show each prediction with your reason.
-          - If the plan's prediction is right after all, the service may stay down. The checks that protect the
-            timestamps still apply.
+          - If you set this variable and a node really does not start again, the service might stay down. The run still
+            makes all checks that protect the timestamps.
       timelock_accept_jump:
         type: str
         default: ""
@@ -457,16 +476,17 @@ argument_specs:
         description:
           - Lets a run use a very high O(timelock_highest_issued). The value is your reason. Without it, the plan
             refuses with C(jump-too-large) if that number is more than 10^14 above every number that the run has read.
-          - A jump of the timestamps by more than 10^14 cannot be undone. It stalls AtlasDB's targeted sweep, which
-            deletes old versions of data, for two days or more. This variable overrides no other refusal.
+          - If a service's timestamps jump ahead by more than 10^14, you cannot undo the jump. For two days or more, it
+            stalls AtlasDB's deletion of old versions of data (the targeted sweep). This variable overrides only the
+            refusal C(jump-too-large).
       timelock_adopt_namespace:
         type: bool
         default: false
         description:
           - Whether the service may use a namespace that already exists on TimeLock, although no earlier run shows that
             it belongs to this service. Set it only if you are sure that no other service uses the namespace.
-          - The playbook C(repair) needs this variable too, before it fast-forwards a namespace of unknown owner or
-            records it as the service's.
+          - If it is unknown which service owns a namespace, the playbook C(repair) also needs this variable. Without
+            the variable, C(repair) neither fast-forwards the namespace nor records the service as its owner.
       timelock_take_over_run:
         type: str
         default: ""

@@ -24,13 +24,15 @@ argument_specs:
         description:
           - The version of TimeLock that every server gets, such as V(0.1175.0). It determines the format of the
             configuration.
-          - A version before 0.643.0 can issue a timestamp twice, and needs O(timelock_server_accept_old_version). No
-            version before 0.211.2 is installed, since it does not list its namespaces.
+          - TimeLock before 0.643.0 can issue a timestamp twice, so the role installs it only if you set
+            O(timelock_server_accept_old_version). The role never installs TimeLock before 0.211.2, because those
+            versions cannot list their namespaces.
       timelock_server_distribution:
         type: str
         default: ""
-        description: TimeLock's package, an C(sls.tgz) or C(tgz) file in Palantir's SLS layout. Give a path on the
-          controller, or a URL that the servers can fetch. You can omit it once every server has this version installed.
+        description: TimeLock's package, an C(sls.tgz) or C(tgz) file in Palantir's layout for services, with the script
+          C(service/bin/init.sh). Give a path on the controller, or a URL that the servers can fetch. You can omit the
+          package once every server has O(timelock_server_version) installed.
       timelock_server_checksum:
         type: str
         default: ""
@@ -43,13 +45,14 @@ argument_specs:
       timelock_server_user:
         type: str
         default: timelock
-        description: The user that the servers run as. The role creates it if it is missing, and leaves an existing one
-          as it is. It must have a group of the same name.
+        description: The user that the servers run as. The role creates the user if it is missing, and does not change
+          an existing user. The user must have a group of the same name.
       timelock_server_java_home:
         type: str
         default: ""
-        description: Java's folder on the servers. By default a server keeps its Java. If it has none, the role tries
-          C(JAVA_HOME), C(java) on the path, and C(/usr/lib/jvm).
+        description: The folder in which Java is installed on the servers. By default, each server goes on using the
+          Java installation that it already uses. For a server that uses none yet, the role tries C(JAVA_HOME), C(java)
+          on the path, and C(/usr/lib/jvm).
       timelock_server_jvm_options:
         type: list
         elements: str
@@ -82,16 +85,16 @@ argument_specs:
         description:
           - The folder for the files of Paxos, TimeLock's consensus protocol. By default it is C(var/data/paxos) in
             O(timelock_server_root).
-          - The folder must not exist before the server's first start, so it cannot be a mount point. Its parent may be
-            a mount point, if the server's user can write there.
+          - The data directory must not exist before the server's first start, so it cannot be a mount point. Its parent
+            folder may be a mount point, if the server's user can write there.
       timelock_server_sqlite_directory:
         type: path
         default: "{{ timelock_server_root }}/var/data/sqlitePaxos"
         description:
           - The folder for TimeLock's SQLite database. By default it is C(var/data/sqlitePaxos) in
             O(timelock_server_root).
-          - Like O(timelock_server_data_directory), this folder must not exist before the server's first start. Neither
-            of the two folders may be inside the other.
+          - The SQLite folder must not exist before the server's first start. It must not be inside
+            O(timelock_server_data_directory), and must not contain that directory.
       timelock_server_backup_directory:
         type: path
         default: "{{ timelock_server_root }}/backups"
@@ -154,8 +157,8 @@ argument_specs:
         type: int
         default: 300
         description: How many seconds to wait for a started server to answer. The same limit applies to each later
-          request to the cluster, which may have to wait for an election. If C(timelock_timeout) is longer, those
-          requests use it instead.
+          request to the cluster, because a request may have to wait while the servers elect their leader. If
+          C(timelock_timeout) is longer than this variable, C(timelock_timeout) limits those requests instead.
       timelock_server_stop_timeout:
         type: int
         default: 60
@@ -166,8 +169,9 @@ argument_specs:
         default: {}
         description:
           - >-
-            More settings for the configuration file, in its structure, such as C(runtime: {max-number-of-clients:
-            1000}). They cannot change what the role writes itself, nor disable a check of TimeLock.
+            More settings for TimeLock's configuration file. Nest the keys as they are nested in that file, such as
+            C(runtime: {max-number-of-clients: 1000}). These settings cannot override a setting that the role writes
+            itself, and cannot disable any of TimeLock's own checks.
       timelock_server_dangerous_topology:
         type: bool
         default: false

@@ -28,20 +28,21 @@ argument_specs:
       timelock_workflow_plan_path:
         type: str
         default: "{{ timelock_plan_file | default('') | expanduser | realpath }}"
-        description: The path of the plan file inside a job's container. By default it is the same path as
-          O(timelock_plan_file).
+        description: The path at which an AWX job finds the saved plan, inside the job's container. By default it is the
+          same path as O(timelock_plan_file).
       timelock_workflow_canary:
         type: list
         elements: str
         default: []
-        description: The services that migrate first, before the workflow waits for an approval. By default that is one
-          service, the first by name.
+        description: The services that the AWX workflow migrates first, as a trial. The workflow then waits for your
+          approval before it migrates the others. By default the trial has one service, the first by name.
       timelock_workflow_group_size:
         type: int
         default: 20
-        description: How many services each job of the workflow migrates, once you have approved the first services.
+        description: How many services each job of the AWX workflow migrates. This applies to the jobs that follow your
+          approval of the trial migration (O(timelock_workflow_canary)).
       timelock_workflow_jobs_at_once:
         type: int
         default: 1
-        description: How many of the workflow's jobs run at a time, once you have approved the first services. The next
-          ones begin when all of them have succeeded.
+        description: How many jobs of the AWX workflow run at a time, after you have approved the trial migration
+          (O(timelock_workflow_canary)). The next jobs begin when all running jobs have succeeded.
