@@ -27,8 +27,9 @@ SHORT = """
 SECTION = """\
 ## A rollback
 
-`make benchback` migrates a service of three nodes, and then rolls it back with `reverse.yml`. Each round uses a new
-service. To imitate a JVM, the nodes wait before they start, for as long as the first column says.
+`make benchback` migrates a service of three nodes, and then rolls it back with `reverse.yml`. It repeats the
+measurement in several rounds, each with a new service. To imitate a JVM, the nodes delay their start by the time in the
+table's first column.
 
 The table shows medians, in seconds. The *outage* lasts until the first node serves again, and the *window* until all
 nodes do.
@@ -41,8 +42,9 @@ A rollback has the longer outage because it must prove that nobody uses TimeLock
 its clients are. So after the last node has stopped, the run [watches the namespace](procedures.md#the-rollback) for
 15 s, to see that nobody takes a timestamp. It watches for 70 s if the store may not show every client's connection.
 
-While a rollback waits to see that nobody uses the namespace, it checks the store's sessions and writes the nodes'
-configuration. It sets the new bound and starts the nodes only after that wait.
+A rollback watches the service's namespace for a while, to make sure that nobody takes timestamps from it any more.
+Meanwhile, the run checks the store's sessions and writes the nodes' configuration. It sets the new bound and starts the
+nodes only when it has finished watching.
 
 - Machine: {machine}.
 - Load of the machine: {load}.

@@ -134,7 +134,8 @@ controller. Each migration gets a new service.
 
 The table has two baselines to compare the collection with. The *bare playbook*, `tests/bench/bare.yml`, only restarts
 the service: it stops all nodes, starts one, and then starts the others. *Ping* is one run of `ansible -m ping` on the
-same hosts. The rows *collection* are `migrate.yml`, or `plan.yml` in the case `plan`.
+same hosts. The rows marked *collection* measure the playbook `migrate.yml`, except in the case `plan`, where they
+measure `plan.yml`.
 {{remarks}}
 Times are in seconds. If a row has several rounds, it shows their median.
 
@@ -155,10 +156,11 @@ every 20 ms whether it serves, that is, answers requests. It measures a migratio
 - *Memory* is the peak proportional set size of Ansible and its workers. It is read once a second, so a very short run
   can show 0.
 
-*The lab's share* shows how much of the delay comes from running everything on one machine. Besides one stop and one
-start, an outage has two periods: until the last node is told to stop, and from the end of the last stop to the first
-start. The column gives the percentage of processor time in those periods that went to the nodes, their modules, the
-servers and the observer. In a real fleet, other machines do that work.
+The column *the lab's share* shows how much of the delay comes from running the whole test on one machine. It covers the
+two parts of an outage that a run adds to a restart. The first part lasts until the last node is told to stop. The
+second lasts from the end of the last stop until the first start. The column gives the percentage of processor time in
+these parts that went to the nodes, their modules, the servers and the measuring process. In a real fleet, other
+machines do that work.
 
 ### The machine and its settings
 

@@ -34,7 +34,8 @@ SLOW = """\
 It first migrates {count} services one after the other, and then {count} more, {at_once} at a time. Each service has two
 nodes under load, which take {seconds:g} s to stop and {seconds:g} s to start.
 
-Times are in seconds. The last column is the outage that the second run's plan predicted from the first run's report.
+Times are in seconds. The table has a row for each of the two runs. Before the second run, the plan predicted the outage
+from the first run's report. The last column shows that prediction.
 
 | `timelock_side_by_side` | whole run | median outage | longest outage | predicted outage |
 |---|---|---|---|---|
