@@ -36,8 +36,8 @@ Some codes have several causes. The advice in your message is the one for your c
 Most refusals come from the plan, before anything has been changed. If a run has failed and nodes are down, begin with
 [If it goes wrong](runbook.md).
 
-Programs may rely on the codes, which do not change between releases. A module returns the three parts of a refusal as
-`code`, `found` and `do`."""
+Programs may rely on the codes, which do not change between releases. A module that refuses returns the code in
+`code`, what it found in `found`, and its advice in `do`."""
 
 
 Meaning = str | list[dict[str, str]]
@@ -63,9 +63,11 @@ def written(advice: Mapping[str, str], manual: ModuleType) -> str:
 def _format_meaning(meaning: Meaning, usual_advice: str) -> str:
     if isinstance(meaning, list):
         return "\n\n".join(_format_cause(cause["cause"], cause.get("do", usual_advice)) for cause in meaning)
-    if "\n\n" in meaning:
+    opening, _, details = meaning.partition("\n\n")
+    if opening.endswith(":"):  # A list follows, which the advice must not interrupt.
         return f"{meaning}\n{_wrap(f'{ADVICE_LABEL} {usual_advice}')}"
-    return _wrap(f"{meaning} {ADVICE_LABEL} {usual_advice}")
+    advised = _wrap(f"{opening} {ADVICE_LABEL} {usual_advice}")
+    return f"{advised}\n\n{details}".rstrip()
 
 
 def _format_cause(cause: str, advice: str) -> str:

@@ -14,13 +14,14 @@ The inventory and the controller:
     YAML reads the name as a number, a date or a boolean.
   inventory-name-unusable: |
     A host has a name that the run cannot use safely. Ansible would read the name as a pattern or as `localhost` (as it
-    does with `127.0.0.1`), and act on the wrong hosts. A name is also refused if it has an unprintable character, or if
-    it is a TimeLock server's and contains a `/`.
+    does with `127.0.0.1`), and act on the wrong hosts. The run also refuses a name with an unprintable character, and a
+    TimeLock server's name with a `/`.
   inventory-service-split: |
     The run includes only some nodes of a service, because of `--limit` or [a job slice in
     AWX](execution-environment.md#job-slices). The other nodes would keep issuing timestamps.
 
-    If a host and a group have the same name, `--limit` selects only the host. Rename one of them, or list every node.
+    If a host and a group have the same name, `--limit` selects only the host. Rename the host or the group, or list
+    every node of the service in `--limit`.
   inventory-node-missing:
     - cause: |
         The block `leader` in the service's configuration, which lists all its embedded nodes, has more nodes than the
@@ -51,7 +52,8 @@ The inventory and the controller:
         Give the condition the same value for all hosts.
   inventory-vars-internal: |
     You have set a variable in which the collection keeps a result of its own, and your value would override that
-    result. For example, `timelock_release_lock` is an option, but `timelock_released` is internal.
+    result. An internal name can resemble an option: `timelock_released` is internal, while `timelock_release_lock` is
+    yours to set.
   inventory-vars-invalid: |
     A variable is missing, has an invalid value, or is set [where the run does not read
     it](inventory.md#where-to-set-variables). The code also appears if a [hook](setups/hooks.md) would fail, or if the
@@ -61,13 +63,14 @@ The inventory and the controller:
     pass a string, even an empty one. Pass a dictionary as JSON, and omit a variable to get its default.
   inventory-changed: |
     An earlier run recorded a node that is now missing from the service's group. That node could be running, or could
-    start after a reboot, and get its timestamps from another source than the other nodes.
+    start after a reboot, with an outdated configuration. It might then issue embedded timestamps while the other nodes
+    use TimeLock, for example.
   inventory-namespace-shared: |
     Two services have the same namespace or the same timestamp table, so a change to one would affect both.
   delegate-elsewhere: |
-    `timelock_delegate` names another host than the controller, which only `status` allows. A run must do its work on
-    the controller, because it measures the age of its checks by the controller's clock. To reach the stores through
-    another host, use [a jump host](setups/jump-host.md).
+    `timelock_delegate` names a host other than the controller. Only the playbook `status` allows that. Every other run
+    must do its work on the controller, because it uses the controller's clock to tell whether a check is still recent.
+    To reach the stores through another host, use [a jump host](setups/jump-host.md).
   controller-requirements:
     - cause: |
         A Python package is missing on the controller, or on the host that `timelock_delegate` names.
@@ -87,7 +90,8 @@ The inventory and the controller:
         If you use hooks, install an earlier release of ansible-core. Otherwise add `-e timelock_side_by_side=1`.
   internal-error: |
     The collection crashed while it planned this service, and did nothing to the service. The playbooks `status`,
-    `resume` and `abort` continue with the other services. So does any run with `timelock_skip_refused`.
+    `resume` and `abort` continue with the other services. Other playbooks also continue if you set
+    `timelock_skip_refused`.
   reason-missing: |
     A variable whose name begins with `timelock_accept_` is set to a yes or a no. Its value must be your reason, in
     words.
@@ -226,8 +230,8 @@ The nodes' configuration:
         Correct its password or type, or convert it as the message shows.
   config-rewritten: |
     When the node started, it generated its configuration file again, usually from a template. That undid the run's
-    change. The run stops such a node even if it is working, and writes the right file again. Do not start the node by
-    hand until you have fixed the cause.
+    change. The run stops the node even if it is working, and writes the right file again. Do not start the node by hand
+    until you have fixed the cause.
   hold-impossible:
     - cause: |
         The run holds a node by replacing its configuration file, but that would not keep this node from starting. The
@@ -291,11 +295,13 @@ Where timestamps come from:
     A migrated node has an older configuration file again, usually because configuration management has brought it back.
     The node will not serve after its next start.
 
-    In two cases a node with an older file would serve, and repeat timestamps: if the store is an old copy, or if the
-    file has the namespace from before a rename. See [Status says wrong](wrong-state.md#status-says-wrong).
+    A node with an outdated configuration file can be dangerous. It would start and repeat timestamps if the store is an
+    old copy, or if the file names the namespace that the service had before a rename. See [Status says
+    wrong](wrong-state.md#status-says-wrong).
   invalidated-after-rollback: |
-    The service was rolled back and has not been migrated since, but its store is invalidated. A node that started with
-    a configuration for TimeLock may have invalidated it, while the other nodes still served with embedded timestamps.
+    The service was rolled back and has not been migrated since, but its store is invalidated. A node may have started
+    with a configuration for TimeLock and invalidated the store. The data is at risk if another node still served with
+    embedded timestamps at that time.
   node-on-old-service:
     - cause: |
         The store is invalidated, but a node is still running with its old configuration. It can issue up to 1,000,000
@@ -335,14 +341,16 @@ Where timestamps come from:
     restored a backup, rolled back by hand, or changed only the nodes' configuration.
   timestamps-went-back: |
     The service's nodes write a timestamp to the store every minute, and one of these was smaller than an earlier one.
-    If you ran the status with `timelock_history_hours`, this may have happened in the past.
+    If you ran the playbook `status` with `timelock_history_hours`, it has searched that many past hours, so the event
+    could be old.
 
-    A machine's clock that was set back by more than five minutes gives the same message, so check the machine's log for
-    that. If the message names a run, see [the upgrade page](upgrades.md#services-that-010-has-moved).
+    The code `timestamps-went-back` also appears if a machine's clock was set back by more than five minutes, so look
+    for a change of the clock in the machine's log. If the message names an earlier run, see [the upgrade
+    page](upgrades.md#services-that-010-has-moved).
   migration-by-hand: |
     Somebody began a migration by hand and did not finish it. Every node is down and configured for TimeLock, but the
-    store is not invalidated, TimeLock does not have the namespace, and no run has recorded one for the service. The
-    data is safe as long as no node starts.
+    store is not invalidated. TimeLock does not have the service's namespace, and no run has recorded a namespace for
+    the service. The data is safe as long as no node starts.
 
 The store:
   kvs-unreachable: |
@@ -369,14 +377,15 @@ The store:
         Run `nodetool repair --full system_auth` on that server.
   kvs-record-at-risk: |
     On Cassandra, runs record their progress in the keyspace `atlasdb_timelock`. That keyspace has fewer replicas than
-    the service's own, so the record could be lost. The message has an `ALTER KEYSPACE` and a repair command. Run both,
-    because new replicas are empty until the repair.
+    the service's keyspace, so the record could be lost. The message shows an `ALTER KEYSPACE` statement that adds
+    replicas, and a repair command that copies the data to them. Run the statement and then the command.
   kvs-standby-away: |
     PostgreSQL has too few synchronous standbys connected, or a standby does not confirm a commit. If this happens after
-    the invalidation, the nodes stay held. Do not fail over, because only the primary may have the run's last change.
+    the invalidation, the nodes stay held. Do not fail over, because the run's last change might exist only on the
+    primary.
   kvs-published: |
     The PostgreSQL database is published for logical replication, and a run would write to a table or column that a
-    subscriber lacks. That is the table in which runs record their progress, or in a rollback a new column of the
+    subscriber lacks. Runs write their progress to a table of their own, and a rollback writes to a new column of the
     timestamp table. The subscriber would stop, and its slot would retain all WAL. See
     [Subscribers](replication.md#subscribers).
   kvs-identity:
@@ -399,17 +408,17 @@ The store:
   kvs-client-waiting: |
     A process that started with a configuration for TimeLock is still running, and waits because the store is
     [closed](closed-store.md#a-closed-store). If the store were opened, the process would start on TimeLock while the
-    embedded nodes serve. A run or a task that was to open the store has therefore left it closed.
+    embedded nodes serve. The collection has therefore refused to open the store.
 
-    The plan and the status report this code if a process that waited for TimeLock has written a timestamp above the
-    bound into the store's table `_punch`. After you have stopped the process, run the repair `raise` that the status
-    prints.
+    A process that [waits on a closed store](closed-store.md#a-node-waits-on-a-closed-store) writes timestamps from
+    TimeLock into AtlasDB's table `_punch`. If one of them is above the bound, the playbooks `plan` and `status` report
+    `kvs-client-waiting`. Stop the process, and then type the command that `status` prints, which raises the bound.
   kvs-session-open: |
     [Somebody else is connected](runbook.md#somebody-else-is-connected) to the service's database. If that is an AtlasDB
-    client, it can still issue timestamps.
+    client, it can still issue timestamps. The message usually shows the address from which it is connected.
 
-    If the run finds the unknown database session before the invalidation, it starts the nodes again with their old
-    configuration. If it finds the session later, the nodes stay held.
+    If a run finds an unknown database session before the invalidation, it starts the nodes again with their old
+    configuration. If it finds such a session after the invalidation, the nodes stay held.
 
 The fence:
   fence-login: |
@@ -423,12 +432,13 @@ The fence:
     - On Cassandra, the run cannot log in with the old login, so it could not verify later that this login is locked
       out.
   fence-denied: |
-    The run cannot disable the service's old database login, or cannot enable it again. Either the run itself uses that
-    login, or its own login lacks the rights that the message names.
+    To [replace the service's database login](setups/fence.md), the run must be able to disable the old login, and to
+    enable it again. It cannot do one of these. Either the run connects with the old login itself, or it connects with a
+    login that lacks the rights named in the message.
   fence-shared: |
-    Disabling the service's old database login would also lock out somebody else who uses it. That may be another
-    service, a session in another database, a standby or a subscriber. On Cassandra, the code also appears if the login
-    has rights in other keyspaces.
+    You asked the run to [replace the service's database login](setups/fence.md), but disabling the old login would also
+    lock out somebody else. The other user of the login may be another service, a session in another database, a standby
+    or a subscriber. On Cassandra, the code also appears if the login has rights in other keyspaces.
   fence-changed:
     - cause: |
         An earlier run gave the service a new database login, but `atlasdb_kvs_new_login` no longer names that login.
@@ -450,12 +460,13 @@ The fence:
       do: |
         Grant that login the rights that the service needs. Then remove `SUPERUSER` with the statement in the message.
   fence-open: |
-    The run disabled the service's old database login, but the login still has sessions or can connect again. The run
-    has therefore undone its changes.
+    The run was [replacing the service's database login](setups/fence.md) and disabled the old one, but the old login
+    still has sessions or can connect again. The run has therefore undone its changes.
 
-    On Cassandra, the old login may still work because a cache keeps its rights for longer than the run waits
-    (`permissions_validity_in_ms`, `roles_validity_in_ms`). If somebody has granted rights to a disabled Cassandra
-    login, run `ALTER ROLE ... WITH LOGIN = true` before you try again.
+    On Cassandra, a run revokes the rights of the login that it disables. The login can keep working if Cassandra caches
+    those rights for longer than the run waits (`permissions_validity_in_ms`, `roles_validity_in_ms`). Somebody may also
+    have granted new rights to the disabled login. In that case, enable the login with
+    `ALTER ROLE ... WITH LOGIN = true` before you try again.
 
 The bound:
   bound-absent: |
@@ -472,12 +483,12 @@ The bound:
     AtlasDB would treat the table as empty. An embedded service would begin again at timestamp 10000, and one on
     TimeLock at 1.
   bound-unreadable: |
-    The store is invalidated, but lacks the copy of the bound that an invalidation normally saves. The run cannot know
-    how far to fast-forward TimeLock.
+    The store is invalidated, but lacks the copy of the bound that an invalidation normally saves. Without that number,
+    the run cannot know how far to fast-forward TimeLock.
   bound-manual-backup: |
-    Somebody invalidated this Cassandra store by hand, as AtlasDB's manual migration guide describes. That guide saves
-    the bound in the column 0x7472, but AtlasDB looks for it in `oldTs`. No node can start on TimeLock until the number
-    is moved.
+    Somebody invalidated this Cassandra store by hand, as AtlasDB's manual migration guide describes. That guide saves a
+    backup of the bound in the column 0x7472, but AtlasDB looks for the backup in the column `oldTs`. No node can start
+    on TimeLock until the backup is moved there.
   bound-length: |
     The bound in this Cassandra store is longer than 8 bytes. Later AtlasDB clients cannot migrate a bound in that form.
   bound-out-of-range:
@@ -492,7 +503,8 @@ The bound:
         Correct `timelock_highest_issued`.
   jump-too-large: |
     The number in `timelock_highest_issued` is more than 10^14 above every number that the run has read. [Such a
-    jump](repairs.md#a-safe-number) would stall AtlasDB's sweep of old data for two days or more.
+    jump](repairs.md#a-safe-number) in the timestamps would stall AtlasDB's background deletion of old data for two days
+    or more.
   bound-below-record:
     - cause: |
         The bound is lower than one that an earlier run has recorded. Embedded nodes would issue the timestamps between
@@ -545,10 +557,12 @@ TimeLock:
       do: |
         See [TimeLock is lost](repairs.md#timelock-is-lost).
   timelock-no-leader: |
-    A majority of TimeLock's servers responds, but none of them is the leader.
+    TimeLock's servers elect one of themselves, the leader, to issue timestamps. A majority of the servers responds, but
+    none of them is the leader.
   timelock-many-leaders: |
-    Two TimeLock servers both say that they are the leader, for longer than an election takes. They would issue the same
-    timestamps twice. Either your list has servers of two clusters, or the cluster is broken.
+    TimeLock's servers elect one of themselves, the leader, to issue timestamps. Two servers have both claimed to be the
+    leader for longer than an election takes. They would issue the same timestamps twice. Either your list has servers
+    of two clusters, or the cluster is broken.
   timelock-not-timelock: |
     Something other than TimeLock answers at a server's URL. The response may come from a login page or a proxy, or the
     URL may have the wrong path.
@@ -570,21 +584,23 @@ TimeLock:
         Correct `timelock_client_ssl`, or the trust store and key store that it names.
   timelock-namespace-used: |
     TimeLock already has this namespace, and no earlier run shows that it belongs to this service. If another service
-    uses it, the two would share their timestamps. What earlier runs have recorded in the store does not count if the
-    store may be [a copy of another installation's](repairs.md#the-store-is-a-copy).
+    uses it, the two would share their timestamps. If the store might be [a copy from another
+    installation](repairs.md#the-store-is-a-copy), the run ignores the records of earlier runs in that store.
   timelock-behind-backup: |
     The store is invalidated, so the service must use TimeLock. But TimeLock lacks the service's namespace, or would
     issue timestamps below the service's old bound.
 
-    If TimeLock's data is gone for good, see [TimeLock is lost](repairs.md#timelock-is-lost). If somebody invalidated
-    the store by hand and no node is configured for TimeLock yet, the playbook `repair` finishes the migration.
+    If TimeLock's data is gone for good, see [TimeLock is lost](repairs.md#timelock-is-lost). Another possible cause is
+    a migration by hand that stopped after the invalidation. If no node is configured for TimeLock yet, the playbook
+    `repair` can finish that migration.
   timelock-too-old: |
-    TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the plan relies on
-    `timelock_server_version`. Without that variable, it can only detect servers before 0.211.2.
+    TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the run relies on
+    `timelock_server_version`. Without that variable, the run recognizes a server as too old only if it is older than
+    0.211.2.
 
-    A service with a newer AtlasDB library also needs a newer TimeLock, as the table shows. A plain number is the
-    version of AtlasDB from which the servers were built, as in the name of their `atlasdb-client` jar. Palantir's own
-    packages are numbered differently, and have the prefix `palantir-`.
+    A service with a newer AtlasDB library also needs a newer TimeLock, as the table shows. In the table, a TimeLock
+    version without a prefix is the version of AtlasDB from which the servers were built. You find it in the name of the
+    servers' `atlasdb-client` jar. Palantir's own packages are numbered differently, and have the prefix `palantir-`.
 
     | the service's client | the plan refuses a TimeLock below | the plan warns below |
     |---|---|---|
@@ -624,14 +640,13 @@ TimeLock's servers:
   server-cluster-split: |
     You ran the playbook `timelock_servers` with a `--limit` that leaves out some servers of the cluster.
   server-config-invalid: |
-    With the values that you have set for its servers, TimeLock would not start, or would skip one of its own checks.
-    The message names one of these
-    causes:
+    Your settings for the TimeLock servers are invalid. TimeLock would not start with them, or would skip one of its own
+    checks. The message names one of these causes:
 
     - The cluster has fewer than three members, or lists a member twice.
     - One data directory is inside the other.
     - `timelock_context_path` is set.
-    - A name has characters that a systemd unit or a class path would misread.
+    - A name in these settings has characters that a systemd unit or a class path would misread.
   server-tls-missing: |
     The cluster has several servers, but no key store is set. TimeLock's servers talk to each other only over TLS.
   server-java-missing: |
@@ -643,12 +658,13 @@ TimeLock's servers:
     `timelock_server_version` is older than the version that the servers run. The older version cannot read all the data
     that the newer one wrote, and would issue timestamps a second time.
   server-data-lost: |
-    A TimeLock server's data is missing, usually because a volume is not mounted. If it started without its data, the
-    server would have forgotten what it agreed with the other servers. If the data is gone for good, see [A server has
-    lost its disk](timelock-servers.md#a-server-has-lost-its-disk).
+    A TimeLock server's data is missing, usually because a volume is not mounted. Without its data, the server does not
+    know what it has agreed with the other servers. If the data is gone for good, see [A server has lost its
+    disk](timelock-servers.md#a-server-has-lost-its-disk).
   server-data-unknown: |
-    The host has the data or the open port of a TimeLock that this collection did not set up. A new server at that
-    address would not know what the old one agreed with its cluster.
+    A host in `timelock_servers` has a TimeLock installation that this collection did not set up: the run found its
+    data, or its open port. A new server at the same address would not know what the old server had agreed with its
+    cluster.
   server-data-precreated: |
     A TimeLock server has never started, but its data directory already exists.
   server-members-changed: |
@@ -656,14 +672,15 @@ TimeLock's servers:
   server-clusters-differ: |
     Two hosts in the group `timelock_servers` belong to different TimeLock clusters.
   server-quorum: |
-    The run was about to restart one TimeLock server, but another server does not respond. The run has left the first
-    server running.
+    The run was about to restart one TimeLock server, but another server does not respond. The run has therefore skipped
+    the restart, and left the server running.
   server-not-serving: |
     A TimeLock server was started, but does not respond as TimeLock. The run touches no further server. The server's log
     is in `journalctl -u timelock`, and in `var/log` of its root directory.
   server-bootstrap-unfinished: |
-    Another failure ended the run before a new TimeLock cluster was complete. Some servers still have the setting
-    `is-new-service`, with which they do not come back by themselves after a crash or a reboot.
+    The run failed while it was setting up (bootstrapping) a new TimeLock cluster. Its output shows that failure above
+    this message. Some servers still have the setting `is-new-service`, so they would not restart by themselves after a
+    crash or a reboot.
 
 The nodes and their proofs:
   node-unreachable: |
@@ -687,8 +704,8 @@ The nodes and their proofs:
   node-would-not-start: |
     A node is serving, but would not start again after a stop. It lacks [something that a start
     needs](maintainers/node-checks.md#what-a-start-needs), such as a database password that still works.
-    `atlasdb_kvs_overrides` does not help, because it changes only the login of the collection, and not that of the
-    node.
+    `atlasdb_kvs_overrides` does not help, because it changes only how the collection connects to the database, and not
+    how the node connects.
   node-lost: |
     During the run, a node stopped responding to Ansible or missed a step. It may still be issuing timestamps. If the
     node is gone for good, see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
@@ -700,8 +717,8 @@ The nodes and their proofs:
     A process of the service survived the stop, and can still issue timestamps from memory. The run sent it a SIGTERM
     after half of `atlasdb_stop_timeout`. It kills a process only if you set `atlasdb_stop_kill: true`.
 
-    After the stop has timed out, the run waits up to one more minute. If the surviving process ends in that time, the
-    run starts the node again.
+    When a node has not stopped within `atlasdb_stop_timeout`, the run waits up to one more minute. If the node's
+    process ends in that time, the run starts the node again.
   node-unhealthy: |
     A node does not serve after the run started it, or it stopped serving before the run ended. No data is at risk.
 
@@ -816,8 +833,8 @@ The nodes and their proofs:
         If `--limit` leaves out a service on the same Cassandra, [plan all services](setups/large-fleet.md) first.
         Otherwise follow the message.
   hook-failed: |
-    One of your [hooks](setups/hooks.md), the tasks that run around a node's stop and start, failed. If it was the hook
-    before the stop, the run has undone its changes.
+    A task failed in one of your [hooks](setups/hooks.md), the task files that run before a node's stop and after its
+    start. If the hook before the stop failed, the run has undone its changes.
 
     If the hook after a node's start failed, the node is serving, but may for example be missing from its load balancer.
     The run still starts the other nodes.
@@ -832,9 +849,10 @@ Workloads on Kubernetes:
       do: |
         Ask the cluster's administrator to raise the quota, or for an exception to that rule.
   workload-managed: |
-    Another tool manages the workload or its configuration, and would undo the run's changes. That may be Argo CD, Flux,
-    KEDA, External Secrets, Config Sync, or an operator that owns the workload. In `atlasdb_kubernetes_paused`, name an
-    operator as `KIND/NAME` or `KIND`.
+    Another tool manages the service's Kubernetes workload or its configuration, and would undo the run's changes. The
+    tool may be Argo CD, Flux, KEDA, External Secrets, Config Sync, or a Kubernetes operator that owns the workload. The
+    variable `atlasdb_kubernetes_paused` lists the tools that you have paused, with an operator written as `KIND/NAME`
+    or `KIND`.
   workload-rollout: |
     The workload is in the middle of a rollout. The message names one of these signs:
 
@@ -845,26 +863,28 @@ Workloads on Kubernetes:
   workload-unsupported: |
     This kind of workload, or this kind of run, is [not supported on Kubernetes](kubernetes.md#limits).
   config-shared: |
-    Something outside the service mounts the same configuration file: another workload, another pod, or a Job or CronJob
-    that is not suspended. It could be an AtlasDB client that the run would not stop. Holding the service would also
-    break its copy of the file. See [which workloads can migrate](kubernetes.md#which-shapes-migrate).
+    On Kubernetes, the service's configuration file is also mounted by another workload, another pod, or a Job or
+    CronJob that is not suspended. That other user of the file could be an AtlasDB client, and the run would not stop
+    it. It would also get the unusable file with which the run holds the service. See [which workloads can
+    migrate](kubernetes.md#which-shapes-migrate).
 
 Automated migrations, rehearsals, repairs, rollbacks and renames:
   migration-unsuitable: |
     `timelock_migration` is `automated`, but the service's AtlasDB client cannot migrate itself. On PostgreSQL, a client
-    before 0.253.2 only logs a line, and TimeLock would then begin at timestamp 1. The code also appears if the variable
-    is neither `manual` nor `automated`.
+    before 0.253.2 writes a log message instead of migrating, so TimeLock would begin at timestamp 1. The code also
+    appears if the variable is neither `manual` nor `automated`.
   migration-not-done: |
-    With `timelock_migration: automated`, the first node should have migrated the store when it started. But the store
-    is not invalidated, or the node's log (`timelock_client_log`) shows no migration from the final bound.
+    With `timelock_migration: automated`, the first node should have migrated the store when it started. But either the
+    store is not invalidated, or the node's log (`timelock_client_log`) does not show a migration with the bound that
+    the run read after the stop.
 
-    Although the first node did not migrate the store as expected, no timestamp went back, because the run had already
-    fast-forwarded TimeLock. The other nodes stay held.
+    No timestamp has gone back, because the run fast-forwarded TimeLock before it started any node. The nodes that the
+    run has not yet started stay held.
   rehearsal-needs-outage: |
     You asked for a rehearsal that restarts one node at a time (`timelock_rehearse_rolling`), but this service cannot
-    stay up while one node is down. For that, `quorumSize` in the block `leader` of its configuration must be below the
-    number of nodes. A rolling rehearsal is also refused together with `timelock_rehearse_closes_store`, which needs all
-    nodes down.
+    stay up while one node is down. A service survives the loss of one node only if `quorumSize`, under `leader` in its
+    configuration, is below the number of nodes. A rolling rehearsal is also refused together with
+    `timelock_rehearse_closes_store`, which needs all nodes down.
   repair-unsuitable: |
     `timelock_repair_action` names [a repair](repairs.md#repairs) that does not fit the state of the service's files and
     store.
@@ -926,15 +946,15 @@ The run and its lock:
     The service was down for longer than `timelock_window_limit` before the run reached the invalidation. The run has
     started the nodes again with their old configuration.
 
-    The usual reason for the delay is that the nodes stop slowly, or their database sessions linger. Migrating fewer
-    services at once (`timelock_waves`) also helps.
+    A run usually exceeds `timelock_window_limit` because the nodes stop slowly, or because their database sessions stay
+    open after the stop. You can also save time by migrating fewer services at once (`timelock_waves`).
   hook-missing: |
-    The unfinished run had a [hook](setups/hooks.md) or `timelock_cleanup_tasks`, but this `resume` or `abort` cannot
-    run those tasks. They are not set, or they would now fail, for example on a missing variable. Without them, nodes
-    could stay out of their load balancer.
+    You ran `resume` or `abort` for a run that was started with a [hook](setups/hooks.md) or with
+    `timelock_cleanup_tasks`. Now the variables that name those task files are not set, or the tasks would fail, for
+    example on an undefined variable. Without the tasks, nodes could stay out of their load balancer.
 
-    The status shows this code if the next run needs the task file of a hook or a clean-up, and this controller does not
-    have the file.
+    The playbook `status` shows `hook-missing` if your controller lacks a task file that the next run needs: that of a
+    [hook](setups/hooks.md), or the one in `timelock_cleanup_tasks`.
   plan-stale:
     - cause: |
         The service has changed since the plan was made; a bound that has risen does not count. Or a job of [an AWX
@@ -956,7 +976,9 @@ The run and its lock:
       do: |
         Follow the message, and see [A run keeps its cluster](kubernetes-run.md#a-run-keeps-its-cluster).
   operator-locked: |
-    Another run has locked the service or TimeLock's servers, or a command of another run is still running on a node. If
-    you have set `timelock_release_lock`, the run that you named is still alive, or is not the one that has the lock.
+    Only one run at a time is allowed to change a service or TimeLock's servers, and another run has locked them. Or a
+    command of another run is still running on a node. The code also appears if `timelock_release_lock` names a run that
+    is still alive, or a run that does not have the lock.
   operator-lock-lost: |
-    Somebody started another run and took over this service's lock. This run makes no further change to the service.
+    A run locks a service so that no other run can change it. Somebody has started another run that took this lock away
+    from your run. Your run makes no further change to the service.
