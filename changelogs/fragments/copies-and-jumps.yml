@@ -13,6 +13,10 @@ bugfixes:
     that a namespace is the service's, a run now needs ``timelock_adopt_namespace``. That also concerns a service that
     was migrated by hand, has no record, and is down.
   - >-
+    migrate, resume, abort, reverse, rename, rehearse - none of these makes the namespace in a copied record the copy's
+    own any more, even with ``timelock_accept_identity``. A service whose database has moved and whose nodes were all
+    rebuilt may therefore need ``timelock_adopt_namespace``, which the refusal ``timelock-namespace-used`` says.
+  - >-
     status - a node that waits on a closed store no longer raises ``timestamps-went-back`` after a restart of TimeLock.
     The status names the node, and no longer speaks of a rollback where a rehearsal has closed the store.
   - >-

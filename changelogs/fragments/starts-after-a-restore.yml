@@ -13,6 +13,10 @@ bugfixes:
     status, plan - no message offers a start by hand that the gate would refuse, as beside an unknown client, or beside
     a lost node that no run has seen. The message says what is in the way.
   - >-
+    status, plan - advice to restart a running node, as without a Java option, begins with "Restart no node yet" and
+    the reason if the gate would refuse that start. On a store that was restored under the node, the restart repeated
+    timestamps.
+  - >-
     status - a migrated store without a record, beside files for TimeLock, passed as sound although the nodes had seen
     a later rollback. The status now asks for the repair ``invalidate``.
   - >-

@@ -58,9 +58,10 @@ def has_foreign_record(service: ServiceFacts) -> bool:
 def may_have_record_of_original(service: ServiceFacts) -> bool:
     """Return whether the record may be another installation's, so that its namespace is not known to be this one's.
 
-    Unlike for has_foreign_record, a node's name or file is no proof: a copy may have those of its original.
+    Unlike for has_foreign_record, a node's name or file is no proof: a copy may have those of its original. Nor is
+    timelock_accept_identity, which says that the store has every commit: that is true of a copy too.
     """
-    if service.request.accept_identity or not _has_recorded_run(service):
+    if not _has_recorded_run(service):
         return False
     if any(_has_obeyed_last_run(service, node) or _was_moved_by_other_run(service, node) for node in service.nodes):
         return False

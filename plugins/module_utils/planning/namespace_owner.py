@@ -11,6 +11,7 @@ So neither shows alone whose the namespace is. What runs have noted on the nodes
 from __future__ import annotations
 
 from ..refusal import Refusal
+from .action_plan import RUN_ACTIONS, ActionPlan
 from .copied_store import has_only_new_nodes, may_have_record_of_original
 from .facts import ServiceFacts
 
@@ -52,6 +53,25 @@ def is_on_own_namespace(service: ServiceFacts) -> bool:
         return not has_only_new_nodes(service)
     # The store is from before a migration, and configuration management has rewritten the files since.
     return not service.is_bound_invalidated and any(node.switched.get("was_migration") for node in nodes)
+
+
+def check_run_inherits_no_namespace(service: ServiceFacts, action_plan: ActionPlan) -> Refusal | None:
+    """Refuse a run that would make a record this installation's, while it may give it the namespace of another.
+
+    Any run does that, even an abort, which needs no TimeLock: the nodes remember it, so later runs trust the record.
+    """
+    if action_plan.todo not in RUN_ACTIONS or not may_have_record_of_original(service):
+        return None
+    if service.namespace not in service.record.namespaces or not service.uses_recorded_timelock_cluster:
+        return None  # The record does not give the nodes the namespace that they name.
+    if not service.timelock.refusals and service.namespace not in service.timelock.namespaces:
+        return None  # Nobody has it yet.
+    if is_on_own_namespace(service):
+        return None
+    if any(node.serves_on_timelock for node in service.nodes):
+        return None  # They have it already, and no refusal takes it from them.
+    found = f"The store's record names the namespace {service.namespace}, but may be that of another installation."
+    return Refusal(NAMESPACE_USED, found, _ADVICE)
 
 
 def refuse_namespace_of_another(service: ServiceFacts) -> Refusal:

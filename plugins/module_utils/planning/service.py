@@ -48,11 +48,14 @@ from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewri
 from .checks.unlisted_nodes import find_nodes_elsewhere
 from .checks.workloads import add_recreate_advice, check_workloads
 from .confirmation import note_confirmed_down
+from .copied_store import may_have_record_of_original
 from .facts import Findings, OperatorRequest, ServiceFacts
 from .grouping import group_by_key
+from .namespace_owner import check_run_inherits_no_namespace
 from .node_state import NodeState
 from .nodes import HELD
 from .procedures import migrate, new_service, rehearsal, rename, repair, restore, rollback as reverse, server_list
+from .restart_advice import warn_of_restart_in_notes, warn_of_restart_in_refusals
 from .restored_backup import check_restore_is_settled, refuse_start_on_older_store
 from .service_plan import ServicePlan
 from .sessions import foreign_sessions as other_sessions, visibility as session_visibility
@@ -95,6 +98,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     refusals = refusals or _once([check_one_source(find_nodes_elsewhere(present, course))])
     # And it refuses this at the lock.
     refusals = refusals or _once([check_restore_is_settled(service)])
+    refusals = refusals or _once([check_run_inherits_no_namespace(present, course)])
     if service.request.repair and service.store_state is not None and not service.required_repair_kind:
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if not finding.is_refusal]
@@ -116,6 +120,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     drifted += find_reverted_workloads(service)
     refusals = add_recreate_advice(service, refusals)
     refusals, drifted = add_pod_details_to_refusals(service, refusals), add_pod_details_to_refusals(service, drifted)
+    refusals, notes = warn_of_restart_in_refusals(service, refusals), warn_of_restart_in_notes(service, notes)
     plan = (
         _seen(service)
         ._replace(refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted])
@@ -132,6 +137,7 @@ def _plan_repair(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     checks = (*repair.CHECKS, *((check_workloads, check_shared_config_mounts) if course.stop else ()))
     findings += [finding for check in checks for finding in check(service, course)]
     refusals, notes = _once(findings), [one for one in findings if not one.is_refusal] + note_confirmed_down(service)
+    refusals = warn_of_restart_in_refusals(service, refusals)
     plan = _seen(service)._replace(refusals=[refusal.result() for refusal in refusals]).copy_with_notes(notes)
     todo = REFUSED if refusals else course.todo
     plan = plan._replace(nodes_staying_down=list_nodes_staying_down(service, service, course, todo))
@@ -264,6 +270,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         nodes_left_out={name: why.result() for name, why in course.left_out.items()},
         only_back=course.only_back,
         closes_store=service.request.closes_store or may_be_closed_on_request(service),
+        drops_namespace=todo == REHEARSE and may_have_record_of_original(service),
         has_left_source=bool(way_back and way_back.concerns == LEFT_SOURCE),
         quorum=timestamp_sources.get_quorum_to_continue(service),
     )

@@ -241,6 +241,8 @@ class ServicePlan(NamedTuple):
     """1.1.0: What that repair records with its lock."""
     closes_store: bool = False
     """1.1.0: Whether this rehearsal closes the store, or an earlier one may have."""
+    drops_namespace: bool = False
+    """1.2.0: Whether this rehearsal removes the namespace from the record, which may be another installation's."""
 
     @classmethod
     def from_result(cls, plan: Mapping[str, Any] | None) -> ServicePlan:
@@ -258,7 +260,11 @@ class ServicePlan(NamedTuple):
     def result(self) -> PlanResult:
         """Return the plan as the dictionary that fleet_plan returns, with null for what was not read."""
         unread = {"identity": self.identity or None, "view": self.view or None}
-        unset = {"start_first": not self.start_first, "renames_back": self.renames_back is None}
+        unset = {
+            "start_first": not self.start_first,
+            "renames_back": self.renames_back is None,
+            "drops_namespace": not self.drops_namespace,
+        }
         # Since 0.6.0 this text can be appended to a command, so each option begins with a blank.
         task_file_options = "".join(f" {format_words([option])}" for option in self.task_file_options)
         as_text = {"next": self.next.result(), "task_file_options": task_file_options}

@@ -144,6 +144,9 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
     """Return the fields that mark a run as begun in the service's record, with what it intends to do."""
     plan = context.plan
     claimed: RecordedRunState = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
+    if plan.rehearsal:
+        # It claims no namespace. But it makes a copied record this installation's, so the original's must not stay.
+        claimed = {"namespace": "", "servers": []} if plan.drops_namespace else {}
     skipped = StoredRunHistory(plan.record or {}).skipped_ranges
     if plan.closes_store and not skipped:  # A node that waits on the closed store counts in a new namespace.
         skipped = [["0", str(INITIAL_BOUND)]]
@@ -168,7 +171,7 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
         "renamed_from": plan.renamed_from,
         "renames_back": bool(plan.renames_back),
         **(RecordedRunState(skipped=skipped) if skipped else RecordedRunState()),
-        **(RecordedRunState() if plan.rehearsal else claimed),
+        **claimed,
         **(RecordedRunState(rehearsed=plan.rehearsed) if "rehearsed" in (plan.record or {}) else RecordedRunState()),
     }
 

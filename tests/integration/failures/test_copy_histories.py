@@ -177,3 +177,47 @@ def test_a_service_whose_database_has_moved_keeps_its_namespace():
     for command in (f"{REPAIR}open", f"{REPAIR}raise{SAFE}", MIGRATE):
         simulation.type(command)
     assert simulation.world.store == INVALIDATED, simulation.screen.text
+
+
+SAME_DATA = " -e timelock_accept_identity=complete -e timelock_accept_unproven=checked"
+EVERY_RUN = [MIGRATE, "rehearse.yml", "resume.yml", "abort.yml", REVERSE, "server_list.yml", "repair.yml"]
+
+
+@pytest.mark.parametrize("command", EVERY_RUN)
+@pytest.mark.parametrize("has_its_files", [False, True])
+@pytest.mark.parametrize("is_unfinished", [False, True])
+def test_no_run_that_accepts_the_identity_of_a_copy_makes_the_originals_record_its_own(
+    is_unfinished, has_its_files, command
+):
+    staging = refreshed([MIGRATE], keeps_record=True, has_its_files=has_its_files)
+    world = staging.world
+    if is_unfinished:
+        production = after()
+        production.replay([killed(MIGRATE, "read")])
+        dump = production.world
+        identity = world.record.document["identity"]
+        world.store, world.bound, world.punches, world.highest = dump.store, dump.bound, dump.punches, dump.highest
+        world.record = replace(dump.record, document={**dump.record.document, "identity": identity})
+    record, counter = world.record, world.namespaces[SERVICE]
+    staging.type(command + SAME_DATA)
+    assert world.record == record, staging.screen.text
+    assert world.namespaces[SERVICE] - counter < 10, "a plan only takes a timestamp"
+
+
+def test_a_moved_service_whose_nodes_were_all_rebuilt_is_told_to_adopt_its_namespace():
+    rebuilt = refreshed([MIGRATE], keeps_record=True, has_its_files=True)
+    assert_is_refused_and_changes_nothing(rebuilt, "resume.yml" + SAME_DATA)
+    assert "set timelock_adopt_namespace" in rebuilt.screen.text
+    rebuilt.type("resume.yml" + SAME_DATA + ADOPT)
+    assert all(map(rebuilt.world.serves, rebuilt.world.hosts)), rebuilt.screen.text
+
+
+@pytest.mark.parametrize("options", ["", SAME_DATA])
+def test_a_rehearsal_of_a_copy_beside_an_empty_timelock_leaves_it_no_claim_to_the_originals_namespace(options):
+    staging = refreshed([MIGRATE, REVERSE], keeps_record=True)
+    start_nodes(staging)
+    of_production, staging.world.namespaces = staging.world.namespaces, {}
+    staging.type("rehearse.yml" + options)
+    assert staging.screen.text.startswith("orders: rehearsed"), staging.screen.text
+    staging.world.namespaces = of_production
+    assert_is_refused_and_changes_nothing(staging, MIGRATE)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...bound import ACTIVE
-from ...findings import DRY_RUN, MISSING_PORT, Finding, build_note
+from ...findings import DRY_RUN, MISSING_PORT, NODE_RESTART, Finding, build_note
 from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
@@ -217,7 +217,8 @@ def note_ports_in_doubt(service: ServiceFacts, refusals: Sequence[Refusal]) -> l
     return [
         build_note(
             f"on {', '.join(names)} the service runs, but does not listen on port {ports}. Correct "
-            "atlasdb_service_ports. If it should listen there, read its log, and restart one node at a time"
+            "atlasdb_service_ports. If it should listen there, read its log, and restart one node at a time",
+            NODE_RESTART,
         )
         for ports, names in names_by_ports.items()
     ]

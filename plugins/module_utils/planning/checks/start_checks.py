@@ -11,6 +11,7 @@ from typing import Literal
 
 from ...findings import (
     NAMED_NODE,
+    NODE_RESTART,
     NOTE,
     REFUSAL,
     UNCHECKED,
@@ -179,4 +180,4 @@ def _name_nodes(obstacle: Finding, nodes: str) -> Finding:
     if obstacle.is_refusal:
         found, is_prediction = f"{nodes} would not start again. {obstacle.found}", obstacle.concerns != _OTHER_DATABASE
         return Refusal(obstacle.code, found, obstacle.do, NAMED_NODE, predicts_start=is_prediction)
-    return build_note(f"{nodes} may not start again. {obstacle.found} {obstacle.do}".rstrip("."))
+    return build_note(f"{nodes} may not start again. {obstacle.found} {obstacle.do}".rstrip("."), NODE_RESTART)

@@ -12,6 +12,7 @@ from ...refusal import Refusal
 from ..action_plan import NOTHING, RENAME, ActionPlan
 from ..checks import record_checks, store_checks, timelock_checks, wall_clock_checks
 from ..checks.timestamp_source_checks import refuse_not_on_timelock
+from ..copied_store import may_have_record_of_original
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK
 from ..service_plan import ServicePlan
@@ -154,7 +155,8 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
     if leaving and leaving not in listed:
         found = f"TimeLock has no namespace {leaving}, so the service's highest timestamp is unknown."
         return Refusal("timelock-behind-backup", found, record_checks.advise_on_timelock_lost_in_rename(service))
-    own = target in service.record.namespaces and service.uses_recorded_timelock_cluster
+    is_on_record = target in service.record.namespaces and service.uses_recorded_timelock_cluster
+    own = is_on_record and not may_have_record_of_original(service)
     wrong = timelock_checks.check_timelock_ahead_of_store(service)
     if wrong or target not in listed or own or service.request.adopt_namespace:
         return wrong

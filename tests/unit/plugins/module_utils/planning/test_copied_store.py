@@ -140,7 +140,18 @@ def test_a_failover_makes_no_copy():
     assert "copy" not in planned(fleets.nodes(*ON_TIMELOCK), fleets.invalidated(record=record), fleets.LISTED)[2]
 
 
-def test_the_operator_can_say_that_the_record_is_the_services_own():
+def test_the_operator_can_say_that_the_record_is_the_services_own_but_must_adopt_its_namespace():
     store = fleets.invalidated(record=original(namespace="orders", **OWN_NAMES))
     plan, _status, screen = planned(fleets.nodes(*EMBEDDED), store, fleets.LISTED, accept_identity="all was rebuilt")
+    assert fleets.codes(plan) == ["timelock-namespace-used"] and "set timelock_adopt_namespace" in screen
+
+    adopting = [{**node, "adopt_namespace": True} for node in fleets.nodes(*EMBEDDED)]
+    plan, _status, screen = planned(adopting, store, fleets.LISTED, accept_identity="all was rebuilt")
     assert plan["todo"] == "migrate" and "accepted unproven (all was rebuilt)" in screen
+
+
+def test_a_copy_is_not_renamed_to_a_former_namespace_of_its_original():
+    store = fleets.invalidated(record=original(namespace="orders", renamed_from="shop", **OWN_NAMES))
+    timelock = {"refusals": [], "namespaces": ["orders", "shop"], "fresh": {"orders": 3_000_000}}
+    asked = {"direction": "rename", "rename_to": "shop", "accept_identity": "it has every commit"}
+    assert "timelock-namespace-used" in fleets.codes(planned(fleets.nodes(*ON_TIMELOCK), store, timelock, **asked)[0])

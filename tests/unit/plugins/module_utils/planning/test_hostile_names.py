@@ -104,7 +104,7 @@ def test_a_plan_carries_any_name_as_it_is_or_refuses_it_by_a_code(data):
     nodes = data.draw(inventories())
     names = [node["name"] for node in nodes]
     way = data.draw(st.sampled_from(WAYS))
-    settings = fleets.settings(playing=names, direction=way, rename_to=data.draw(TEXTS))
+    settings = fleets.settings(playing=names, direction=way, rename_to=data.draw(TEXTS), resolve=lambda host: [])
     stores = {node["service"]: fleets.store() for node in nodes}
     planned = plan_fleet(nodes, stores, fleets.TIMELOCK, settings)
     check(planned)

@@ -24,7 +24,7 @@ FIELDS = set(ServicePlan._fields)
 )
 def test_a_plan_returns_every_field_but_those_of_other_procedures(direction, own):
     plan = fleets.orders(fleets.nodes("leader"), direction=direction, rename_to="shop")
-    assert set(plan) == FIELDS - {"start_first", "renames_back"} | own
+    assert set(plan) == FIELDS - {"start_first", "renames_back", "drops_namespace"} | own
     assert ServicePlan.from_result(plan).result() == plan
 
 
