@@ -34,15 +34,15 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: The services that the AWX workflow migrates first, as a trial. The workflow then waits for your
-          approval before it migrates the others. By default the trial has one service, the first by name.
+        description: The services that the AWX workflow migrates first. The workflow then waits for your
+          approval before it migrates the others. By default that is one service, the first by name.
       timelock_workflow_group_size:
         type: int
         default: 20
         description: How many services each job of the AWX workflow migrates. This applies to the jobs that follow your
-          approval of the trial migration (O(timelock_workflow_canary)).
+          approval of the first migration (O(timelock_workflow_canary)).
       timelock_workflow_jobs_at_once:
         type: int
         default: 1
-        description: How many jobs of the AWX workflow run at a time, after you have approved the trial migration
+        description: How many jobs of the AWX workflow run at a time, after you have approved the first migration
           (O(timelock_workflow_canary)). The next jobs begin when all running jobs have succeeded.
