@@ -12,6 +12,7 @@ from ...refusal import Refusal
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK, Node
+from ..start_by_hand import offer_start_after_edit
 from .closed_store import is_closed_to_timelock_starts
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
@@ -71,8 +72,12 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     commands = " && ".join(replaced["command"] for node in wrong if (replaced := node.workload["replaced"]))
     costs_outage = any(replaced.get("costs_outage") for node in wrong if (replaced := node.workload["replaced"]))
     how = "with an outage so that two embedded pods never run" if costs_outage else "and delete only the wrong pods"
-    limits = _ONE_ELECTION_ADVICE if service.is_bound_live else ""
-    do = f"{limits}{_PATCH_CHART_ADVICE} To restore the right file now, {how}, type: {commands}"
+    offer = f"To restore the right file now, {how}, type: {commands}"
+    if service.is_bound_live:
+        # The deleted pods start again with the embedded file.
+        do = f"{_ONE_ELECTION_ADVICE}{_PATCH_CHART_ADVICE} {offer_start_after_edit(service, offer)}"
+    else:
+        do = f"{_PATCH_CHART_ADVICE} {offer}"
     return [
         Refusal(refusal.code, f"{refusal.found} {pods}", do) if refusal.code in _WRONG_CONFIG_CODES else refusal
         for refusal in refusals

@@ -168,6 +168,18 @@ def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(ho
     assert ("Embedded (started before the file changed): pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared
 
 
+@pytest.mark.parametrize(("bound_on_record", "is_offered"), [("1000010", True), ("9000000", False)])
+def test_pods_are_replaced_by_embedded_ones_only_if_the_store_is_no_older_than_its_record(bound_on_record, is_offered):
+    node = workload(1, "timelock", is_shared=False, replaced=REPLACED)
+    node["look"]["probe"]["switched"]["how"] = "reversed"
+    node["look"]["probe"]["process"].update(older_than_file=True, sockets=[])
+    ended = {**ENDED, "numbers": {"bound": "1000000", "fresh": "1000009"}, "seen_bound": bound_on_record}
+    store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ended))
+    store["sessions"] = store["sessions"][:1]
+    said = "\n".join(fleet_status(fleets.plan([node], store, fleets.TIMELOCK, playing=["orders-1"]))["lines"])
+    assert ("type: kubectl mend" in said) is is_offered, said
+
+
 def test_the_status_gives_no_timestamp_source_to_a_pod_that_may_have_either_file():
     replaced = {**REPLACED, "earlier": [], "later": ["pod/b"], "unknown": ["pod/b"]}
     said = "\n".join(fleet_status(plan([workload(1, is_shared=False, replaced=replaced)], ENDED))["lines"])
