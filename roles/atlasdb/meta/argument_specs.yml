@@ -20,7 +20,8 @@ argument_specs:
         type: str
         required: true
         description:
-          - The service that the node belongs to. All hosts with the same name are one service, and migrate together.
+          - The service that the node belongs to. All hosts that have the same value in this variable form one service,
+            and migrate together.
       atlasdb_config_path:
         type: path
         required: true
@@ -111,8 +112,8 @@ argument_specs:
         type: dict
         default: {}
         description:
-          - A new database login for the service. Setting it turns on the fence, which locks out any client that you
-            have forgotten, such as a nightly job with a copy of the old configuration.
+          - A new database login for the service. If you set this variable, the migration disables the old login. That
+            locks out any client that you have forgotten, such as a nightly job with a copy of the old configuration.
           - The migration writes the database login from this variable into the nodes' configuration. When all nodes
             have stopped, the migration disables the service's old login, and only then reads the bound.
           - Before the migration, create the new database login with the same rights as the service's old login. The
@@ -169,7 +170,8 @@ argument_specs:
         type: str
         default: ""
         version_added: 0.4.0
-        description: The container with the service. By default it is the only one that mounts O(atlasdb_config_path).
+        description: The container in which the service runs, among the containers of its pod. By default the run
+          chooses the container that mounts O(atlasdb_config_path), provided that only one container does.
       atlasdb_kubernetes_templates:
         type: dict
         default: {}
@@ -185,11 +187,11 @@ argument_specs:
         default: []
         version_added: 0.4.0
         description:
-          - The tools that you have paused for the run. The plan refuses a workload that another tool manages, because
-            that tool could undo the run's changes. Pause the tool first, and then name it here.
-          - In this list, you can use the tool names V(argocd), V(flux), V(keda), V(external-secrets) and
-            V(config-sync). If anything else owns the service's Deployment or StatefulSet, list the owner as
-            C(KIND/NAME), or by its C(KIND) alone.
+          - The tools that you have paused for the run. The plan refuses a Deployment or StatefulSet that another tool
+            manages, because that tool could undo the run's changes. Pause the tool first, and then name it here.
+          - To name a tool that you have paused, write V(argocd), V(flux), V(keda), V(external-secrets) or
+            V(config-sync). The service's Deployment or StatefulSet might have an owner that is none of these tools.
+            List such an owner as C(KIND/NAME), or by its C(KIND) alone.
       atlasdb_kubernetes_watch_seconds:
         type: int
         default: 5
@@ -212,9 +214,9 @@ argument_specs:
         default: ""
         description:
           - The file with the service's process ID. It is required with O(atlasdb_service_manager=command).
-          - If O(atlasdb_service_manager) is V(sls), the run reads every C(var/run/*.pid) by default. If it is
-            V(sysvinit), the default is C(/var/run/UNIT.pid). Apart from these two and V(command), no service manager
-            uses a pid file.
+          - If O(atlasdb_service_manager) is V(sls), the run reads every C(var/run/*.pid) by default. If the service
+            manager is V(sysvinit), the default is C(/var/run/UNIT.pid). Only the service managers V(sls), V(sysvinit)
+            and V(command) use a pid file.
       atlasdb_manager_user:
         type: str
         default: ""
@@ -233,7 +235,7 @@ argument_specs:
         description:
           - The TCP ports on which the service listens. For a container, give either its own ports or the published
             ones.
-          - The plan checks that the node's process listens on these ports. After it has stopped the node, the run
+          - The plan checks that the node's process listens on these ports. After the node has been stopped, the run
             checks that nothing listens on them.
           - If you set neither this variable nor O(atlasdb_health_url), the run waits after a start until the node
             listens on the ports that it had before its stop.
@@ -280,7 +282,7 @@ argument_specs:
         default: ""
         description:
           - The service's log on the node, as a file, a folder, or a pattern with C(*). If a node fails to start, the
-            error shows the last lines that it has logged, with secrets masked.
+            error message shows the last lines that the node has logged, with secrets masked.
           - If you give no path, the run reads the log from the journal of the service's systemd unit. For a service
             that is packaged in Palantir's layout (O(atlasdb_service_manager=sls)), the run reads the folder C(var/log).
       atlasdb_stop_timeout:
@@ -292,8 +294,8 @@ argument_specs:
         type: bool
         default: false
         description: Whether to kill the processes that still run after O(atlasdb_stop_timeout). By default the run does
-          not kill them. It fails with C(node-still-running), names the processes, and starts the nodes again with their
-          old configuration.
+          not kill them. Instead, it fails with C(node-still-running), names the processes, and starts the nodes again
+          with their old configuration.
       atlasdb_start_timeout:
         type: int
         default: 300
@@ -302,13 +304,13 @@ argument_specs:
       atlasdb_restart_seconds:
         type: float
         default: 0
-        description: Seconds that a restart of a node takes, from the stop until it serves again, if you have measured
-          it. The plan of a migration uses it to estimate the outage and the length of the run.
+        description: How many seconds a node takes to stop, start and serve again. Set this variable if you have
+          measured that time. The plan of a migration uses the value to estimate the outage and the length of the run.
       atlasdb_before_stop_tasks:
         type: str
         default: ""
         description:
-          - A task file on the controller that runs for each node before the node stops. Use this hook to take the node
+          - A task file on the controller. Its tasks run for each node before the node stops. Use them to take the node
             out of a load balancer, for example.
           - The time that the tasks in this file take counts towards the outage. If a task fails, the run undoes its
             changes to the service.
@@ -316,7 +318,7 @@ argument_specs:
         type: str
         default: ""
         description:
-          - A task file on the controller that runs for each node after the node has started. Use this hook to return
-            the node to a load balancer, for example. It also runs when a failed run starts a node again with its old
-            configuration.
+          - A task file on the controller. Its tasks run for each node after the node has started. Use them to return
+            the node to a load balancer, for example. The tasks also run when a failed run starts a node again with its
+            old configuration.
           - If a task in this file fails, the run fails with C(hook-failed). The next run executes the file again.

@@ -27,8 +27,8 @@ argument_specs:
         description:
           - A PEM file with the certificate authorities that the controller trusts when it connects to TimeLock. By
             default it trusts those of the system.
-          - The file is on the controller, even if you set C(timelock_via). If you set C(timelock_delegate), the file is
-            on that host.
+          - Put the PEM file on the controller, even if you name a jump host in C(timelock_via). If you name a host in
+            C(timelock_delegate), put the file on that delegate host instead.
       timelock_waves:
         type: list
         elements: int
@@ -54,8 +54,8 @@ argument_specs:
         description:
           - Whether a rehearsal restarts one node at a time, so that the service stays up. While one node is down, the
             others must be enough to elect a leader, the node that issues the timestamps.
-          - When the node that issues the timestamps (the leader) stops, requests stall until the others have elected a
-            new one. The run stops the leader last, so that there is only one election.
+          - One node, the leader, issues the service's timestamps. When the leader stops, requests stall until the other
+            nodes have elected a new leader. The rehearsal stops the leader last, so that there is only one election.
           - A rehearsal that restarts one node at a time tests less than one that stops all nodes. Because some nodes
             are always up, the rehearsal cannot read the bound of a stopped service. It also does not check that nobody
             else is connected to the store.
@@ -64,12 +64,13 @@ argument_specs:
         default: false
         version_added: 1.1.0
         description:
-          - Whether a rehearsal closes the store. A closed store has a mark on its timestamp table. Embedded nodes work
-            as before, but a node that gets its configuration for TimeLock too early does not serve, and so cannot
-            corrupt the data.
-          - You cannot combine this variable with O(timelock_rehearse_rolling), because the run marks the store only
-            while all nodes are down. The mark does not protect a service that uses PostgreSQL with AtlasDB before
-            0.253.2, because those versions ignore it.
+          - Whether a rehearsal closes the store, which means that it puts a mark on the store's timestamp table. The
+            mark protects the data from a node that gets its configuration for TimeLock too early. Such a node does not
+            serve while the mark is there. Embedded nodes work as before.
+          - To close the store, a rehearsal puts a mark on the store's timestamp table while all nodes are down. You
+            therefore cannot combine this variable with O(timelock_rehearse_rolling), which keeps some nodes up. On
+            PostgreSQL, AtlasDB versions before 0.253.2 ignore the mark, so it does not protect a service with such a
+            version.
 
   status:
     short_description: Show the state of each service
@@ -85,8 +86,8 @@ argument_specs:
         description:
           - Whether the playbook C(status) takes a timestamp from each service's namespace. That is the only way to read
             TimeLock's counter. With V(false), the status skips the checks that need the counter.
-          - Other playbooks check the service after their last step. This variable also decides whether that check takes
-            a timestamp from TimeLock. A plan ignores the variable.
+          - Playbooks such as C(migrate) check the service after their last step. This variable also decides whether
+            that final check takes a timestamp from TimeLock. The playbook C(plan) ignores the variable.
       timelock_history_hours:
         type: int
         default: 0
@@ -196,7 +197,8 @@ argument_specs:
           - The plan refuses a version below 0.643.0, because such a server can issue a timestamp twice. It also refuses
             a version that is too old for a service's AtlasDB client.
           - Give the version of AtlasDB from which the servers were built. Palantir's own TimeLock packages are numbered
-            differently. Write their number with a prefix, as in V(palantir-0.1295.0).
+            differently. If you use one of those packages, give the package's version with a prefix, as in
+            V(palantir-0.1295.0).
       timelock_reach_unchecked:
         type: str
         default: ""
@@ -209,8 +211,8 @@ argument_specs:
       timelock_client_cert:
         type: str
         default: ""
-        description: A PEM file with the client certificate that the collection presents to TimeLock. The file is on the
-          same host as O(timelock_ca_path), which is normally the controller.
+        description: A PEM file with the client certificate that the collection presents to TimeLock. Put this file on
+          the same host as the file O(timelock_ca_path). That host is normally the controller.
       timelock_client_key:
         type: str
         default: ""
@@ -247,9 +249,9 @@ argument_specs:
         description:
           - A host that connects to the stores and to TimeLock in place of the controller. By default the controller
             does that itself, through O(timelock_via) if that is set.
-          - Only the playbook C(status) lets you set this variable to a host other than the controller. Every other
-            playbook then refuses to run (C(delegate-elsewhere)). For those playbooks, name a jump host in
-            O(timelock_via) instead.
+          - Only the playbook C(status) lets you set this variable to a host other than the controller. If you name such
+            a host, every other playbook refuses to run (C(delegate-elsewhere)). For those playbooks, name a jump host
+            in O(timelock_via) instead.
           - The host that you name needs the packages of the collection's C(requirements.txt), and the files that
             O(timelock_ca_path) and similar variables name.
       timelock_pipelining:
@@ -275,8 +277,9 @@ argument_specs:
           - The path of the service's log on the nodes. It is used with O(timelock_migration=automated), where the
             AtlasDB library in the service performs the migration. If you set the path, the run also checks that the log
             reports this migration.
-          - The run expects fewer log lines from AtlasDB before 0.318.0. When those versions migrate a Cassandra store,
-            they log only that they have saved the bound. When they migrate a PostgreSQL store, they log nothing.
+          - AtlasDB versions before 0.318.0 log less about a migration than later versions, and the run's check of the
+            log allows for that. On Cassandra, the old versions log only that they have saved the bound. On PostgreSQL,
+            they log nothing about the migration.
       timelock_side_by_side:
         type: int
         default: 1
@@ -300,9 +303,9 @@ argument_specs:
         type: float
         default: 0
         description:
-          - How many seconds a service may be down before its bound is invalidated. If the run takes longer to get
-            there, it starts the nodes again with their old configuration, and fails with C(window-too-long). V(0) means
-            no limit.
+          - A limit, in seconds, on the time from the start of a service's outage to the invalidation of its bound. A
+            run that exceeds the limit starts the nodes again with their old configuration, and fails with
+            C(window-too-long). V(0) means no limit.
           - This variable limits only the part of the outage before the bound is invalidated. It does not limit the time
             that the nodes then take to start on TimeLock.
       timelock_reverse_margin:
@@ -319,9 +322,10 @@ argument_specs:
         type: float
         default: 70
         description:
-          - How many seconds a rollback or the playbook C(rename_namespace) waits, to check that no other client takes
-            timestamps. This wait applies if the store cannot list all of its clients, as can happen with Cassandra. The
-            run then uses it in place of the shorter O(timelock_quiet_seconds).
+          - How many seconds a rollback or the playbook C(rename_namespace) waits after it has stopped the nodes. During
+            the wait, the run checks that no other client takes timestamps. This variable applies if the store cannot
+            list all of its clients, as can happen with Cassandra. For such a store, this wait replaces the shorter wait
+            of O(timelock_quiet_seconds).
           - The run can detect an idle AtlasDB client only when the client takes a timestamp, which it does once a
             minute. If your services set a longer interval in C(punchIntervalMillis), make this variable longer than
             that interval.
@@ -345,9 +349,10 @@ argument_specs:
           - By default a rollback closes the store. That is, it marks the store so that a node with a configuration for
             TimeLock does not serve. Without the mark, that node would serve beside the embedded nodes, and timestamps
             would go back.
-          - A node with a configuration for TimeLock may be waiting to migrate the store by itself. The run therefore
-            checks that there is no such node before it lets AtlasDB migrate the store again. The check lasts for
-            O(timelock_idle_seconds), and the service is up during that time.
+          - With this variable, a rollback allows AtlasDB's automated migration on the store. A node that still has a
+            configuration for TimeLock could then migrate the store by itself. The rollback therefore first checks that
+            no such node is waiting. The check lasts for O(timelock_idle_seconds), and the service is up during that
+            time.
           - This variable takes effect only during a rollback. It does not change the store of a service that is already
             rolled back.
       timelock_start_together:
@@ -373,7 +378,8 @@ argument_specs:
         type: float
         default: 60
         version_added: 0.4.0
-        description: Seconds for which a step waits for a store that does not answer, as while it restarts.
+        description: How many seconds a step of the run waits for a store that does not answer, for example because the
+          store is restarting.
       timelock_session_wait:
         type: float
         default: 15
@@ -386,8 +392,9 @@ argument_specs:
         elements: dict
         default: []
         description:
-          - PostgreSQL sessions that may stay connected during the outage because they are not AtlasDB clients, such as
-            those of your monitoring. Any other session in the service's database stops the run.
+          - The PostgreSQL sessions that are allowed to stay connected during the outage, such as those of your
+            monitoring. List only sessions that are not AtlasDB clients. The run does not continue if any other session
+            is connected to the service's database.
           - In each entry, give the session's C(user) and C(application) exactly as C(pg_stat_activity) shows them. The
             plan refuses an entry that matches the nodes' own sessions.
         options:
@@ -408,9 +415,9 @@ argument_specs:
             V(10.0.3.17) or V(10.1.0.0/16). List only clients that belong to no service in C(atlasdb_services). Never
             list the address of one of the service's own nodes.
           - If your inventory has the group C(cassandra_nodes), the run looks on those hosts for connections to
-            Cassandra. If it has the group C(postgres_poolers), the run looks on those hosts for connections to the
-            pooler. Each connection must come from a known node or from an address in this variable. Any other
-            connection stops the run.
+            Cassandra. If the inventory has the group C(postgres_poolers), the run looks on those hosts for connections
+            to PostgreSQL's connection pooler, such as PgBouncer. Each connection must come from a node in the
+            inventory, or from an address in this variable. The run does not continue if it finds any other connection.
       timelock_kvs_poolers:
         type: list
         elements: str
@@ -436,18 +443,18 @@ argument_specs:
         default: []
         version_added: 0.6.0
         description:
-          - The nodes that you confirm to be down, when the run cannot prove it itself. An example is a node whose host
-            is dead. Give it with C(-e), and not in the inventory, where it would still apply after the node has come
-            back.
+          - The nodes that you confirm to be down. List a node if the run cannot prove that the node is down, for
+            example because its host is dead. Set this variable with C(-e), and not in the inventory. A value in the
+            inventory would still apply after the node has come back.
           - Each node that you list in this variable must stay down until the run has finished, and must never start
             with an outdated configuration. A node that breaks either rule can corrupt the data. The run still makes all
             its other checks.
           - If the run cannot reach a node that you list in this variable, the run no longer counts it among the
             service's nodes. The report says that the node was removed.
           - An error message may also tell you to list something other than a node in this variable. One case is an
-            unknown AtlasDB client, which you list by its name in the error C(second-timestamp-service). The other case
-            is an unreachable host in the group C(cassandra_nodes). List that host only if no client of the service is
-            connected to it.
+            unknown AtlasDB client. List the client under the name that the error C(second-timestamp-service) gives it.
+            The other case is an unreachable host in the group C(cassandra_nodes). List that host only if no client of
+            the service is connected to it.
       timelock_accept_identity:
         type: str
         default: ""
@@ -474,25 +481,28 @@ argument_specs:
         default: ""
         version_added: 1.2.0
         description:
-          - Lets a run use a very high O(timelock_highest_issued). The value is your reason. Without it, the plan
-            refuses with C(jump-too-large) if that number is more than 10^14 above every number that the run has read.
-          - If a service's timestamps jump ahead by more than 10^14, you cannot undo the jump. For two days or more, it
-            stalls AtlasDB's deletion of old versions of data (the targeted sweep). This variable overrides only the
-            refusal C(jump-too-large).
+          - Lets a run use a very high O(timelock_highest_issued). Set this variable to your reason. By default,
+            O(timelock_highest_issued) must not be more than 10^14 above the highest number that the run has read. The
+            plan refuses a higher value with C(jump-too-large).
+          - If a service's timestamps jump ahead by more than 10^14, AtlasDB's targeted sweep stalls for two days or
+            more. That sweep deletes old versions of data. You cannot undo the jump. This variable overrides the plan's
+            refusal of such a jump (C(jump-too-large)), and no other refusal.
       timelock_adopt_namespace:
         type: bool
         default: false
         description:
-          - Whether the service may use a namespace that already exists on TimeLock, although no earlier run shows that
-            it belongs to this service. Set it only if you are sure that no other service uses the namespace.
+          - Whether the service is allowed to use an existing namespace on TimeLock, although no earlier run has
+            recorded the service as the namespace's owner. Set this variable only if you are sure that no other service
+            uses the namespace.
           - If it is unknown which service owns a namespace, the playbook C(repair) also needs this variable. Without
             the variable, C(repair) neither fast-forwards the namespace nor records the service as its owner.
       timelock_take_over_run:
         type: str
         default: ""
-        description: The name of a dead run that still has a service locked against other runs. This run then takes the
-          lock over. The playbook C(status) shows the name. First make sure that C(ansible-playbook) no longer runs on
-          the other run's machine.
+        description: Lets a new run take over from a run that has died. A run locks each service that it changes, to
+          keep other runs out, and a dead run can leave its lock behind. First make sure that C(ansible-playbook) no
+          longer runs on the dead run's machine. Then set this variable to the dead run's name, which the playbook
+          C(status) shows. The new run then takes the lock over.
       timelock_cleanup_tasks:
         type: path
         default: ""

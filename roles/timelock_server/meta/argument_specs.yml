@@ -180,10 +180,11 @@ argument_specs:
       timelock_server_accept_old_version:
         type: str
         default: ""
-        description: Lets the role install a version of TimeLock before 0.643.0, which can issue a timestamp twice. The
-          value is your reason.
+        description: Lets the role install a version of TimeLock that is older than 0.643.0. Those old versions can
+          issue a timestamp twice. Set this variable to your reason for installing one.
       timelock_server_proof_namespace:
         type: str
         default: timelock-servers
-        description: The namespace from which the role takes timestamps, to check that they increase across every
-          restart of a server. Do not change it later. A new namespace starts at 1, so the check would fail.
+        description: The namespace that the role uses to test TimeLock. The role takes timestamps from this namespace,
+          and checks that the timestamps increase across every restart of a server. Do not change this variable later.
+          The timestamps of a new namespace start at 1, so the check would fail.

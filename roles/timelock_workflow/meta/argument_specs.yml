@@ -28,21 +28,25 @@ argument_specs:
       timelock_workflow_plan_path:
         type: str
         default: "{{ timelock_plan_file | default('') | expanduser | realpath }}"
-        description: The path at which an AWX job finds the saved plan, inside the job's container. By default it is the
-          same path as O(timelock_plan_file).
+        description: The playbook C(plan) saves its plan in the file O(timelock_plan_file). This variable gives the path
+          of that file inside the container of an AWX job. By default the two paths are the same.
       timelock_workflow_canary:
         type: list
         elements: str
         default: []
-        description: The services that the AWX workflow migrates first. The workflow then waits for your
-          approval before it migrates the others. By default that is one service, the first by name.
+        description: The playbook C(awx_workflow) creates a workflow in AWX, and this variable lists the services that
+          the workflow migrates first. The workflow then waits for your approval before it migrates the other services.
+          By default the workflow begins with one service, the first by name.
       timelock_workflow_group_size:
         type: int
         default: 20
-        description: How many services each job of the AWX workflow migrates. This applies to the jobs that follow your
-          approval of the first migration (O(timelock_workflow_canary)).
+        description: How many services each job migrates, in the workflow that the playbook C(awx_workflow) creates. The
+          number applies only to the jobs that run after your approval. The workflow asks for that approval when it has
+          migrated the services in O(timelock_workflow_canary).
       timelock_workflow_jobs_at_once:
         type: int
         default: 1
-        description: How many jobs of the AWX workflow run at a time, after you have approved the first migration
-          (O(timelock_workflow_canary)). The next jobs begin when all running jobs have succeeded.
+        description: How many jobs run at a time, in the workflow that the playbook C(awx_workflow) creates. The next
+          jobs begin when all running jobs have succeeded. The number applies only to the jobs that run after your
+          approval. The workflow asks for that approval when it has migrated the services in
+          O(timelock_workflow_canary).
