@@ -87,8 +87,8 @@ CODES = {
         " 'Nodes use both sources' in the manual."
     ),
     "config-changed": (
-        "Find what changed the file, and pause it. If the status shows the node as held, see 'Nodes stay held' in the"
-        " manual."
+        "Find what changed the node's configuration, and pause that tool. If the status shows the node as held, see"
+        " 'Nodes stay held' in the manual."
     ),
     "config-not-writable": (
         "Free disk space, or let Ansible write in the file's folder: set ansible_become, or correct the permissions."
@@ -147,8 +147,8 @@ CODES = {
     "kvs-lock-held": "If that database session is not needed, end it; otherwise wait for it.",
     "store-copied": "Stop the service's nodes, and see 'The store is a copy' in the manual.",
     "store-reactivated": (
-        "Start no node with an embedded configuration. Find out how the store became active, and follow 'Somebody"
-        " restored a backup' in the manual."
+        "Start no node with an embedded configuration. Find out why the store is not invalidated, and follow"
+        " 'Somebody restored a backup' in the manual."
     ),
     "timestamps-went-back": (
         "Stop every node of the service now, and start none: each new timestamp may have been issued before. See"
@@ -216,9 +216,9 @@ CODES = {
     ),
     "timelock-behind-backup": (
         "Start nothing. If the inventory names another cluster than the service's, correct it. If the store was filled"
-        " from another installation, see 'The store is a copy' in the manual. If TimeLock once had these timestamps,"
-        " restore TimeLock's data first. If no client ever used it, see step 4 of 'Timestamps went back' in the"
-        " manual."
+        " from another installation, see 'The store is a copy' in the manual. If TimeLock's counter was once high"
+        " enough, restore TimeLock's data first. If no client ever used TimeLock, see step 4 of 'Timestamps went back'"
+        " in the manual."
     ),
     "timelock-too-old": "Upgrade TimeLock to 0.643.0 or later first.",
     "timelock-client-limit": "Raise max-number-of-clients, or allow new clients, on every TimeLock server.",
@@ -248,13 +248,13 @@ CODES = {
     "port-still-open": "As root on the node, find the process that listens on that port with ss -tlnp, and stop it.",
     "kvs-client-waiting": (
         "Find the process that logs 'Failed to initialize TimeLockMigrator', also on hosts and in pods that are not in"
-        " the inventory. Stop it: it keeps waiting if only its file changes."
+        " the inventory. Stop it. Changing its configuration file does not end its wait."
     ),
     "kvs-session-open": (
         "As root on the machine with that address, find the process with ss -tnp. If it is a client of this service,"
         " stop it. If not, list it in timelock_ignore_sessions (PostgreSQL), or its address in"
-        " timelock_kvs_known_clients (Cassandra). The run then cannot detect a forgotten node with that name or"
-        " address."
+        " timelock_kvs_known_clients (Cassandra). The run then cannot detect a forgotten node that matches what"
+        " you have listed."
     ),
     "fence-login": (
         "Correct atlasdb_kvs_new_login: it must name a second login that exists and has the old one's rights."
@@ -335,12 +335,12 @@ CODES = {
         " data directories exactly as they were when it last ran."
     ),
     "server-data-unknown": (
-        "Find out which installation that belongs to, and delete nothing. The role does not take over a cluster that it"
-        " did not install, so use other hosts, or other directories and ports."
+        "Find out which installation owns the data or the port, and delete nothing. The role does not take over a"
+        " cluster that it did not install, so use other hosts, or other directories and ports."
     ),
     "server-data-precreated": (
-        "Remove the empty directory: TimeLock treats any existing directory as data, and would not start as new. Mount"
-        " a volume on the folder above it."
+        "Remove the empty directory: TimeLock treats any existing directory as data, and would not start as new. If"
+        " the directory is a mount point, mount the volume on its parent folder instead."
     ),
     "server-members-changed": (
         "Give the group timelock_servers its original members, addresses and ports again: TimeLock cannot change them."
@@ -358,8 +358,8 @@ CODES = {
     "workload-rollout": "Wait until the rollout has ended, or undo it.",
     "workload-unsupported": "Leave the workload as it is, and see 'Limits' in the manual for an alternative.",
     "config-shared": (
-        "Delete the other pod or workload that mounts the file until the run has ended. If it never reads the file,"
-        " have its volume list only the items that it needs."
+        "Delete the other pod or workload that mounts the file, and create it again only after the run. If it never"
+        " reads the file, have its volume list only the items that it needs."
     ),
     "rehearsal-needs-outage": (
         "Rehearse without timelock_rehearse_rolling, at a time when an outage of this service is acceptable."

@@ -38,9 +38,10 @@ nodes do.
 |---|---|---|---|---|---|
 {rows}
 
-A rollback has the longer outage because it must prove that nobody uses TimeLock any more, and TimeLock does not say who
-its clients are. So after the last node has stopped, the run [watches the namespace](procedures.md#the-rollback) for
-15 s, to see that nobody takes a timestamp. It watches for 70 s if the store may not show every client's connection.
+A rollback has a longer outage than a migration, because it must prove that nobody uses the service's namespace any
+more. TimeLock does not say who its clients are. So after the last node has stopped, the run [watches the
+namespace](procedures.md#the-rollback) for 15 s, to see that nobody takes a timestamp. It watches for 70 s if the store
+could have clients whose connections the run cannot see.
 
 A rollback watches the service's namespace for a while, to make sure that nobody takes timestamps from it any more.
 Meanwhile, the run checks the store's sessions and writes the nodes' configuration. It sets the new bound and starts the

@@ -156,11 +156,13 @@ every 20 ms whether it serves, that is, answers requests. It measures a migratio
 - *Memory* is the peak proportional set size of Ansible and its workers. It is read once a second, so a very short run
   can show 0.
 
-The column *the lab's share* shows how much of the delay comes from running the whole test on one machine. It covers the
-two parts of an outage that a run adds to a restart. The first part lasts until the last node is told to stop. The
-second lasts from the end of the last stop until the first start. The column gives the percentage of processor time in
-these parts that went to the nodes, their modules, the servers and the measuring process. In a real fleet, other
-machines do that work.
+The column *the lab's share* shows how much of a run's extra outage comes from running the whole test on one machine.
+Compared with a plain restart, a run adds two parts to the outage. The first part lasts until the last node is told to
+stop. The second lasts from the end of the last stop until the first start.
+
+During the outage that a run adds, the lab itself uses some of the processor time. The column *the lab's share* gives
+that time as a percentage. It counts the nodes, the Ansible modules on them, the store, TimeLock and the measuring
+process. In production, that work does not fall on the controller.
 
 ### The machine and its settings
 

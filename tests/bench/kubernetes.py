@@ -44,9 +44,10 @@ SECTION = """\
 [the lab's cluster](maintainers/lab.md#kubernetes). Each round creates a new workload, restarts it by hand, and then
 migrates it.
 
-The restart by hand is `kubectl scale` to 0, `kubectl wait --for=delete`, and `kubectl scale` back. The measured
-StatefulSet has the pod management policy `Parallel`, so that both pods start at once. With the default policy,
-Kubernetes would wait for the first pod to be ready, and the first pod cannot become ready without the second.
+To restart a workload by hand, the benchmark runs `kubectl scale` to 0, `kubectl wait --for=delete`, and `kubectl scale`
+back to two pods. The benchmark's StatefulSet has the pod management policy `Parallel`, so that both pods start at once.
+With the default policy, Kubernetes would wait for the first pod to be ready, and the first pod cannot become ready
+without the second.
 
 Each pod asks for a timestamp {rate} times a second. The table shows the outage in seconds, which is the longest time in
 which no pod got a timestamp.

@@ -34,8 +34,9 @@ SLOW = """\
 It first migrates {count} services one after the other, and then {count} more, {at_once} at a time. Each service has two
 nodes under load, which take {seconds:g} s to stop and {seconds:g} s to start.
 
-Times are in seconds. The table has a row for each of the two runs. Before the second run, the plan predicted the outage
-from the first run's report. The last column shows that prediction.
+Times are in seconds. The table's first row is a run that migrates one service at a time. The second row is a later run
+that migrates several at once. The last column shows the outage that the playbook `plan` predicted for the later run,
+using the first run's report.
 
 | `timelock_side_by_side` | whole run | median outage | longest outage | predicted outage |
 |---|---|---|---|---|

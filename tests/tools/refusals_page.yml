@@ -464,8 +464,8 @@ The fence:
     still has sessions or can connect again. The run has therefore undone its changes.
 
     On Cassandra, a run revokes the rights of the login that it disables. The login can keep working if Cassandra caches
-    those rights for longer than the run waits (`permissions_validity_in_ms`, `roles_validity_in_ms`). Somebody may also
-    have granted new rights to the disabled login. In that case, enable the login with
+    those rights for longer than the run waits (`permissions_validity_in_ms`, `roles_validity_in_ms`). It can also keep
+    working if somebody has granted it new rights. If it has such new rights, enable the login with
     `ALTER ROLE ... WITH LOGIN = true` before you try again.
 
 The bound:
@@ -490,7 +490,8 @@ The bound:
     backup of the bound in the column 0x7472, but AtlasDB looks for the backup in the column `oldTs`. No node can start
     on TimeLock until the backup is moved there.
   bound-length: |
-    The bound in this Cassandra store is longer than 8 bytes. Later AtlasDB clients cannot migrate a bound in that form.
+    The bound in this Cassandra store is longer than 8 bytes. Versions of AtlasDB after 0.32.0 cannot migrate such a
+    bound.
   bound-out-of-range:
     - cause: |
         The bound is negative, is not a 64-bit integer, or is so large that a fast-forward would break TimeLock for
@@ -590,9 +591,9 @@ TimeLock:
     The store is invalidated, so the service must use TimeLock. But TimeLock lacks the service's namespace, or would
     issue timestamps below the service's old bound.
 
-    If TimeLock's data is gone for good, see [TimeLock is lost](repairs.md#timelock-is-lost). Another possible cause is
-    a migration by hand that stopped after the invalidation. If no node is configured for TimeLock yet, the playbook
-    `repair` can finish that migration.
+    If TimeLock's data is gone for good, see [TimeLock is lost](repairs.md#timelock-is-lost). The code
+    `timelock-behind-backup` can also appear if somebody began a migration by hand, and stopped after the invalidation.
+    If no node is configured for TimeLock yet, the playbook `repair` can finish that migration.
   timelock-too-old: |
     TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the run relies on
     `timelock_server_version`. Without that variable, the run recognizes a server as too old only if it is older than
@@ -609,8 +610,8 @@ TimeLock:
     | from 0.754.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0`, `palantir-0.1295.0` |
     | from 0.1140.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0`, `palantir-0.1606.0` |
   timelock-client-limit: |
-    TimeLock refuses to create the service's namespace. It has reached its limit of clients, or new clients are
-    disabled.
+    TimeLock refuses to create the service's namespace. TimeLock's settings call a namespace a client. Either TimeLock
+    has reached its limit of namespaces, or the creation of new ones is disabled.
   timelock-stuck: |
     The service's namespace exists on TimeLock but returns no timestamp, so the service would not start.
   timelock-behind: |
@@ -644,7 +645,7 @@ TimeLock's servers:
     checks. The message names one of these causes:
 
     - The cluster has fewer than three members, or lists a member twice.
-    - One data directory is inside the other.
+    - One of `timelock_server_data_directory` and `timelock_server_sqlite_directory` is inside the other.
     - `timelock_context_path` is set.
     - A name in these settings has characters that a systemd unit or a class path would misread.
   server-tls-missing: |
@@ -711,8 +712,8 @@ The nodes and their proofs:
     node is gone for good, see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
 
     If the node is lost before the invalidation, the run starts the other nodes again with their old configuration. If
-    it is lost later, the other nodes continue to TimeLock, provided that the run has proved the lost node to be
-    stopped.
+    it is lost after the invalidation, the run starts the other nodes on TimeLock. It does so only if it has proved that
+    the lost node is stopped.
   node-still-running: |
     A process of the service survived the stop, and can still issue timestamps from memory. The run sent it a SIGTERM
     after half of `atlasdb_stop_timeout`. It kills a process only if you set `atlasdb_stop_kill: true`.
@@ -836,8 +837,8 @@ The nodes and their proofs:
     A task failed in one of your [hooks](setups/hooks.md), the task files that run before a node's stop and after its
     start. If the hook before the stop failed, the run has undone its changes.
 
-    If the hook after a node's start failed, the node is serving, but may for example be missing from its load balancer.
-    The run still starts the other nodes.
+    A [hook](setups/hooks.md) can also fail after its node has started. The node is then serving, but might be missing
+    from its load balancer, for example. The run still starts the other nodes.
 
 Workloads on Kubernetes:
   workload-denied:
@@ -874,9 +875,9 @@ Automated migrations, rehearsals, repairs, rollbacks and renames:
     before 0.253.2 writes a log message instead of migrating, so TimeLock would begin at timestamp 1. The code also
     appears if the variable is neither `manual` nor `automated`.
   migration-not-done: |
-    With `timelock_migration: automated`, the first node should have migrated the store when it started. But either the
-    store is not invalidated, or the node's log (`timelock_client_log`) does not show a migration with the bound that
-    the run read after the stop.
+    With `timelock_migration: automated`, the first node should have migrated the store when it started. The run could
+    not confirm this. Either the store is not invalidated, or the node's log (`timelock_client_log`) shows no migration
+    with the expected bound. The run expects the bound that it read after stopping the nodes.
 
     No timestamp has gone back, because the run fast-forwarded TimeLock before it started any node. The nodes that the
     run has not yet started stay held.
@@ -947,7 +948,8 @@ The run and its lock:
     started the nodes again with their old configuration.
 
     A run usually exceeds `timelock_window_limit` because the nodes stop slowly, or because their database sessions stay
-    open after the stop. You can also save time by migrating fewer services at once (`timelock_waves`).
+    open after the stop. Whatever the cause, you can shorten a service's outage by migrating fewer services at once
+    (`timelock_waves`).
   hook-missing: |
     You ran `resume` or `abort` for a run that was started with a [hook](setups/hooks.md) or with
     `timelock_cleanup_tasks`. Now the variables that name those task files are not set, or the tasks would fail, for
@@ -976,9 +978,11 @@ The run and its lock:
       do: |
         Follow the message, and see [A run keeps its cluster](kubernetes-run.md#a-run-keeps-its-cluster).
   operator-locked: |
-    Only one run at a time is allowed to change a service or TimeLock's servers, and another run has locked them. Or a
-    command of another run is still running on a node. The code also appears if `timelock_release_lock` names a run that
-    is still alive, or a run that does not have the lock.
+    Another run has locked the service or TimeLock's servers, or one of its commands is still running on a node. Only
+    one run at a time is allowed to make changes. In the advice that follows, RUN stands for the other run's name.
+
+    The code `operator-locked` also appears if you try to release a lock with `timelock_release_lock`, and name a run
+    that is still alive or does not have the lock.
   operator-lock-lost: |
     A run locks a service so that no other run can change it. Somebody has started another run that took this lock away
     from your run. Your run makes no further change to the service.

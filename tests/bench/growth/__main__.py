@@ -45,9 +45,9 @@ In four cases the collection's work is known to grow faster than the input:
 - *An embedded service has many nodes.* Every node's file lists all nodes as possible leaders, so the input itself grows
   with the square of their number.
 
-The case `hosts` includes the time that Ansible takes to merge variables. To merge the variables of one host, Ansible
-lists all hosts of the play again. No case includes the time that Ansible itself spends on each task;
-[`make bench`](#one-service) measures that."""
+The case `hosts` measures a large inventory, and includes the time that Ansible takes to merge each host's variables.
+Each merge takes longer in a larger inventory, because Ansible lists all hosts of the play every time. No case includes
+the time that Ansible itself spends on each task; [`make bench`](#one-service) measures that."""
 
 
 def measure(case: Case, size: int, count: int) -> float:
