@@ -132,7 +132,7 @@ def test_a_service_whose_database_is_swapped_stays_held_since_the_copy_may_be_an
     assert any(": kvs-identity: " in line for line in said), said or story.first.tail
     assert story.stores[name] == ACTIVE
     assert node.name in story.held and story.modes[node.name] is None
-    assert story.after[name] == story.before[name] | {"files": ANY, "holders": ANY}
+    assert story.after[name] == story.before[name] | {"files": ANY, "holders": ANY, "nodes": ANY, "processes": 0}
 
 
 def _but(files: dict, part: str) -> dict:
