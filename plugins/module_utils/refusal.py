@@ -176,7 +176,7 @@ CODES = {
         "AtlasDB does not issue such a number. Find out who wrote or set it, before you start or change anything."
     ),
     "jump-too-large": (
-        "Check the number, and take no higher one than you need: see 'A safe number' in the manual. If the timestamps"
+        "Set timelock_highest_issued no higher than you need: see 'A safe number' in the manual. If the timestamps"
         " may really have got that far, give the reason in timelock_accept_jump."
     ),
     "bound-below-record": (

@@ -160,9 +160,9 @@ The column *the lab's share* shows how much of a run's extra outage comes from r
 Compared with a plain restart, a run adds two parts to the outage. The first part lasts until the last node is told to
 stop. The second lasts from the end of the last stop until the first start.
 
-During the outage that a run adds, the lab itself uses some of the processor time. The column *the lab's share* gives
-that time as a percentage. It counts the nodes, the Ansible modules on them, the store, TimeLock and the measuring
-process. In production, that work does not fall on the controller.
+The benchmark runs the controller, the nodes, the store and TimeLock on one machine, which the table calls *the lab*.
+The column *the lab's share* is the percentage of processor time that everything but the controller used. It covers only
+the time by which the outage was longer than a plain restart. In production, other machines do that work.
 
 ### The machine and its settings
 
