@@ -28,6 +28,9 @@ bugfixes:
   - >-
     resume, server_list - these no longer start nodes on a TimeLock that is below the bound which a rollback has set,
     after the service's tables and files were restored from before that rollback (``timelock-behind-backup``).
+  - >-
+    plan, status, resume - with an unfinished run, a session whose address PostgreSQL hides from the run's login no
+    longer ends the plan with ``internal-error``. It counts as an unknown client's.
 minor_changes:
   - >-
     status, plan - a database that was restored or moved since the last run counts against the start of an embedded

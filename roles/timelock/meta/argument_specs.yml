@@ -362,8 +362,8 @@ argument_specs:
           - Whether all nodes of a service start at once. By default one node starts first, and the others start when it
             serves.
           - Starting all nodes at once does not change the checks that the run makes on each node. If no node serves
-            after its start, O(timelock_reverse_on_failure) decides whether the run rolls back. This variable has no
-            effect with O(timelock_migration=automated).
+            after its start, O(timelock_reverse_on_failure) decides whether the run rolls back.
+          - O(timelock_start_together) has no effect with O(timelock_migration=automated).
       timelock_steady_seconds:
         type: float
         default: 30
