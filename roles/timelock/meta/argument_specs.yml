@@ -297,7 +297,7 @@ argument_specs:
         type: float
         default: 300
         description: For how many seconds the run trusts its proof that all nodes are down. If the proof is older than
-          that, the run does not invalidate the bound. If you use O(atlasdb_kvs_new_login), the run does not disable the
+          that, the run does not invalidate the bound. If you use C(atlasdb_kvs_new_login), the run does not disable the
           service's old database login either.
       timelock_window_limit:
         type: float

@@ -34,7 +34,7 @@ all:
 """
 MADE_BY_BUILD = {"MANIFEST.json", "FILES.json"}
 EXECUTION_ENVIRONMENT = "meta/execution-environment.yml"
-COMMAND = re.compile(r"ansible-playbook -i \S+ ([^\s`]+)")
+COMMAND = re.compile(r"ansible-playbook (?:-i \S+ )+([^\s`]+)")
 IMPORTER = {
     "GALAXY_IMPORTER_CHECK_REQUIRED_TAGS": "yes",
     "GALAXY_IMPORTER_REQUIRE_V1_OR_GREATER": "yes",
