@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from lab.journal import read_folder
-from lab.real import jars
+from lab.real import jars, ledger
 from lab.real.lab import RealLab
 
 # The stories use what the integration tests share, and pytest imports a file without its folder.
@@ -42,3 +42,5 @@ def lab(tmp_path_factory):
     of_timelock = sum(len(requests) for requests in journals if requests.origin.mode == "timelock")
     total = sum(map(len, journals))
     logging.getLogger("story").info(f"{total:,} requests checked, {of_timelock:,} of them to TimeLock")
+    writes = sum(ledger.judge(made.layout.journal, name).writes for name in made.services)
+    logging.getLogger("story").info(f"{writes:,} acknowledged writes checked")

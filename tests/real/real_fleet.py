@@ -11,19 +11,16 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
-
-from lab import processes
+from lab import ports, processes
 from lab.lab import Lab
-from lab.layout import POSTGRES, NodeSettings, ServiceSettings
-from lab.real import jars
-from lab.real.node import TRUST_STORE
+from lab.layout import POSTGRES, NodeSettings, ServiceSettings, write_whole
+from lab.real import ledger
+from lab.real.node import TRUST_STORE, RealNode
 from lab.service import Service
 from support.fleets.fleet import Fleet, Run, of_services
 
 CASSANDRA = "cassandra-palantir"
 RATE = 20
-ONE_LEADER_SINCE = (0, 910, 0)
 NEEDED = ("ansible_connection", "ansible_python_interpreter", "timelock_protocol", "timelock_ca_path")
 
 
@@ -40,6 +37,25 @@ class RealFleet(Fleet):
             change(everything)
 
         super().write(reduce)
+
+    def assert_clean(self) -> None:
+        """No timestamp went back, each service commits transactions, and no acknowledged write is lost or hidden."""
+        for one in self.services:
+            ledger.await_writes(self.lab.layout.journal, one.name)
+            assert ledger.judge(self.lab.layout.journal, one.name).faults == []
+        super().assert_clean()
+
+    def add_node(self, service: Service) -> None:
+        """A further node with the configuration of the first, in the inventory too. It is not started."""
+        first = service.nodes[0]
+        settings = NodeSettings(f"{service.name}-{len(service.nodes) + 1}", ports.free_port())
+        node = RealNode(self.lab.layout, self.lab.settings.lab_id, service.settings, settings)
+        node.write("", [], self.lab.layout.trust_store)
+        text = first.config_path.read_text().replace(f"port: {first.port}}}", f"port: {node.port}}}")
+        write_whole(node.config_path, text, 0o600)
+        service.settings.nodes.append(settings)
+        service.nodes.append(node)
+        self.write()
 
     def succeed(self, playbook: str, *arguments: str) -> Run:
         run = self.play(playbook, *arguments)
@@ -72,13 +88,12 @@ def real_fleet(lab: Lab, folder: Path, *settings: ServiceSettings) -> Iterator[R
 
     At most one may be on Cassandra, where the connections of all real nodes come from one address.
     """
-    if any(len(one.nodes) > 1 for one in settings) and (jars.client_version() or ()) >= ONE_LEADER_SINCE:
-        pytest.skip("does not apply: from 0.910.0 on, a client refuses a leader block of several nodes")
     try:
         lab.add(list(settings))
         made = RealFleet(lab, folder, [lab.services[one.name] for one in settings])
         made.load(RATE)
         made.await_more_timestamps()
+        made.assert_clean()
         yield made
     finally:
         processes.end(of_services(lab, [lab.services[one.name] for one in settings if one.name in lab.services]), 2)

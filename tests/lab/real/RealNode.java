@@ -39,16 +39,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A Dropwizard service on the real AtlasDB client. It takes timestamps at the rate in the lab's load.json, and writes
- * each request to a journal as journal.py describes it. On Linux, nanoTime is the clock of that journal.
+ * each request to a journal as journal.py describes it. On Linux, nanoTime is the clock of that journal. Under load it
+ * also runs the transactions of its Ledger.
  */
 public final class RealNode extends Application<RealNode.Settings> {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String SERVICE = System.getProperty("lab.service");
     private static final String NODE = System.getProperty("lab.node");
     private static final long PAUSE_MILLIS = 500;
+    private static final int REQUESTS_PER_TRANSACTION = 10;
 
     private TransactionManager manager;
     private OutputStream journal;
+    private Ledger ledger;
     private static volatile String mode;
     private static volatile String trouble = "it has taken no timestamp yet";
 
@@ -102,12 +105,14 @@ public final class RealNode extends Application<RealNode.Settings> {
                 .globalMetricsRegistry(environment.metrics())
                 .globalTaggedMetricRegistry(new DefaultTaggedMetricRegistry())
                 .registrar(environment.jersey()::register)
+                .addSchemas(Ledger.schema())
                 .runtimeConfig(Refreshable.only(Optional.of(settings.runtime)))
                 .build()
                 .serializable();
-        openJournal(settings);
+        openFiles(settings);
         environment.lifecycle().addServerLifecycleListener(server -> {
             Executors.newSingleThreadExecutor().submit(this::work);
+            Executors.newSingleThreadExecutor().submit(this::transact);
         });
     }
 
@@ -116,7 +121,7 @@ public final class RealNode extends Application<RealNode.Settings> {
         Thread.sleep(seconds.exists() ? 1000 * JSON.readTree(seconds).asLong() : 0);
     }
 
-    private void openJournal(Settings settings) throws IOException {
+    private void openFiles(Settings settings) throws IOException {
         AtlasDbConfig install = settings.install;
         boolean isOnTimeLock = install.timelock().isPresent() || settings.runtime.timelockRuntime().isPresent();
         mode = isOnTimeLock ? "timelock" : install.leader().isPresent() ? "leader" : "embedded";
@@ -124,22 +129,47 @@ public final class RealNode extends Application<RealNode.Settings> {
         long pid = ProcessHandle.current().pid();
         File folder = new File(System.getProperty("lab.journal"), SERVICE);
         folder.mkdirs();
-        journal = new FileOutputStream(new File(folder, NODE + "-" + pid + "-" + System.nanoTime() + ".journal"), true);
+        String process = NODE + "-" + pid + "-" + System.nanoTime();
+        journal = new FileOutputStream(new File(folder, process + ".journal"), true);
+        ledger = new Ledger(manager, new FileOutputStream(new File(folder, process + ".ledger"), true));
         write(JSON.writeValueAsString(
                 Map.of("service", SERVICE, "namespace", namespace, "node", NODE, "pid", pid, "mode", mode)));
     }
 
     /** Every other request is for a range. Without load it takes only the timestamp that shows that it serves. */
     private Void work() throws IOException, InterruptedException {
-        File control = new File(System.getProperty("lab.shared"), "load.json");
         for (long turn = 0; ; turn++) {
-            JsonNode load = control.exists() ? JSON.readTree(control) : JSON.createObjectNode();
+            JsonNode load = readLoad();
             double rate = load.path("rate").asDouble();
             if (rate > 0 || !trouble.isEmpty()) {
                 take(turn % 2 == 0 ? 1 : load.path("span").asInt(1));
             }
             Thread.sleep(rate > 0 && trouble.isEmpty() ? (long) (1000 / rate) : PAUSE_MILLIS);
         }
+    }
+
+    private Void transact() throws IOException, InterruptedException {
+        String failure = "";
+        while (true) {
+            double rate = readLoad().path("rate").asDouble() / REQUESTS_PER_TRANSACTION;
+            if (rate > 0 && trouble.isEmpty()) {
+                try {
+                    ledger.append();
+                    failure = "";
+                } catch (RuntimeException error) {
+                    if (!failure.equals(error.getClass().getName())) {
+                        LoggerFactory.getLogger("lab.load").error("Error running a transaction", error);
+                    }
+                    failure = error.getClass().getName();
+                }
+            }
+            Thread.sleep(rate > 0 ? (long) (1000 / rate) : PAUSE_MILLIS);
+        }
+    }
+
+    private static JsonNode readLoad() throws IOException {
+        File control = new File(System.getProperty("lab.shared"), "load.json");
+        return control.exists() ? JSON.readTree(control) : JSON.createObjectNode();
     }
 
     private void take(int count) throws IOException {

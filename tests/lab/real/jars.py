@@ -15,6 +15,9 @@ SERVER, CLIENT = "TIMELOCK_JARS", "CLIENT_JARS"
 FRUGAL = ("-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData")
 """Half a dozen JVMs share the machine."""
 
+ONE_LEADER_SINCE = (0, 910, 0)
+"""From this version on, the client refuses a leader block of several nodes."""
+
 
 def folder(name: str) -> Path:
     return Path(os.environ[name]).expanduser().resolve()
@@ -24,3 +27,7 @@ def client_version() -> tuple[int, ...] | None:
     """That in the name of the client's jar atlasdb-config; None if there is none."""
     found = re.search(r"atlasdb-config-(\d+)\.(\d+)\.(\d+)", " ".join(os.listdir(folder(CLIENT))))
     return tuple(map(int, found.groups())) if found else None
+
+
+def allows_several_embedded_nodes() -> bool:
+    return (client_version() or ()) < ONE_LEADER_SINCE

@@ -23,7 +23,7 @@ FOR_FEIGN = "--add-opens=java.base/java.lang.invoke=ALL-UNNAMED"
 
 DROPWIZARD = """\
 server:
-  applicationConnectors: [{{type: http, bindHost: 127.0.0.1, port: {port}}}]
+  applicationConnectors: [{{type: http, bindHost: {host}, port: {port}}}]
   adminConnectors: [{{type: http, bindHost: 127.0.0.1, port: 0}}]
   requestLog: {{appenders: []}}
 """
@@ -38,14 +38,14 @@ class RealNode(Node):
 
     def write(self, key_value_service: str, service_urls: list[str], trust_store: Path, runtime: str = "") -> None:
         super().write(key_value_service, service_urls, trust_store, runtime)
-        _compile(self._classes)
+        compile_service(self._classes)
         library = self.unit / "service/lib"
         shutil.rmtree(library)
         library.symlink_to(jars.folder(jars.CLIENT))
         (self.unit / TRUST_STORE).parent.mkdir()
         self.trust(trust_store.read_bytes())
         _own_server, root, atlasdb = self.config_path.read_text().partition(f"\n{self.root}:")
-        write_whole(self.config_path, DROPWIZARD.format(port=self.port) + root + atlasdb, 0o600)
+        write_whole(self.config_path, DROPWIZARD.format(host=self.host, port=self.port) + root + atlasdb, 0o600)
 
     def trust(self, authority: bytes) -> None:
         """From its next start on it trusts only this authority, in PEM, for TimeLock."""
@@ -69,8 +69,8 @@ class RealNode(Node):
 
 
 @functools.cache
-def _compile(classes: Path) -> None:
+def compile_service(classes: Path) -> None:
     """Raises CalledProcessError if the client's jars lack what the service uses."""
-    source = Path(__file__).with_name("RealNode.java")
+    sources = sorted(Path(__file__).parent.glob("*.java"))
     class_path = f"{jars.folder(jars.CLIENT)}/*"
-    subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", classes, source], check=True)
+    subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", classes, *sources], check=True)

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One real TimeLock server with TLS, in its own Dropwizard launcher, on loopback."""
+"""One real TimeLock server with TLS, in its own Dropwizard launcher, by default on loopback."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ install:
 runtime:
   cluster-config-not-live-reloaded:
     cluster:
-      uris: ["127.0.0.1:{port}"]
+      uris: ["{address}:{port}"]
       security: {{trustStorePath: ca.pem, trustStoreType: PEM}}
-    local-server: "127.0.0.1:{port}"
+    local-server: "{address}:{port}"
     enableNonstandardAndPossiblyDangerousTopology: true
 server:
   applicationConnectors:
     - type: https
-      bindHost: 127.0.0.1
+      bindHost: {address}
       port: {port}
       keyStorePath: server.p12
       keyStoreType: PKCS12
@@ -52,10 +52,11 @@ server:
 class RealTimeLock:
     """What a lab needs of its TimeLock. The process ends with the lab, whose variable it inherits."""
 
-    def __init__(self, folder: Path):
+    def __init__(self, folder: Path, address: str = "127.0.0.1"):
         self._folder = folder
+        self._address = address
         self._port = ports.free_port()
-        self.urls = [f"https://127.0.0.1:{self._port}"]
+        self.urls = [f"https://{address}:{self._port}"]
         self.ca_path = folder / "ca.pem"
 
     def start(self) -> None:
@@ -75,7 +76,7 @@ class RealTimeLock:
 
     def _write_files(self) -> None:
         self._folder.mkdir()
-        made = certificates.make()
+        made = certificates.make(addresses=(self._address,))
         self.ca_path.write_bytes(made["ca.pem"])
         key = serialization.load_pem_private_key(made["server.key"], None)
         assert isinstance(key, ec.EllipticCurvePrivateKey)
@@ -83,7 +84,8 @@ class RealTimeLock:
         certificate = x509.load_pem_x509_certificate(made["server.pem"])
         key_store = pkcs12.serialize_key_and_certificates(b"server", key, certificate, None, encryption)
         (self._folder / "server.p12").write_bytes(key_store)
-        (self._folder / "timelock.yml").write_text(CONFIGURATION.format(port=self._port, password=KEY_STORE_PASSWORD))
+        configuration = CONFIGURATION.format(address=self._address, port=self._port, password=KEY_STORE_PASSWORD)
+        (self._folder / "timelock.yml").write_text(configuration)
 
     def _answers(self) -> bool:
         trusting = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.ca_path))
