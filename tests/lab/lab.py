@@ -52,9 +52,12 @@ class Lab:
         }  # fmt: skip
 
     @classmethod
-    def up(cls, folder: Path | str, services: list[ServiceSettings], **timelock: object) -> Lab:
+    def up(
+        cls, folder: Path | str, services: list[ServiceSettings], postgres_binaries: Path | None = None,
+        **timelock: object,
+    ) -> Lab:  # fmt: skip
         """Make a lab from nothing, and wait until every node is healthy; `timelock`: what Cluster takes.
-        PostgreSQL listens at its `address` too, or `everywhere`.
+        PostgreSQL listens at its `address` too, or `everywhere`. It is the wheel's, or that in `postgres_binaries`.
 
         There is always a PostgreSQL, and the Cassandra clusters that the services name. What an earlier lab in this
         folder left is ended and removed first, whether it runs or was killed.
@@ -71,6 +74,8 @@ class Lab:
                 shutil.rmtree(left, ignore_errors=True)
             lab_id = secrets.token_hex(8)
             settings = Settings(lab_id, str(_temporary_root() / f"atlasdb-lab-{lab_id}"))
+            if postgres_binaries:
+                settings.postgres["binaries"] = str(postgres_binaries)
             if "address" in timelock:
                 settings.postgres["host"] = timelock["address"]
             if timelock.get("everywhere"):

@@ -38,11 +38,10 @@ class Postgres:
     """One server with its data in `folder`/pg; the folder, reachable by every user, is the caller's.
 
     The state (port, passwords) lies in `settings`, a dict that the caller keeps and hands in again to attach.
+    Its `binaries` may name the folder of another PostgreSQL's programs than the wheel's.
     """
 
-    def __init__(self, folder: Path, settings: dict, binaries: Path | None = None):
-        """`binaries`: the folder of another PostgreSQL's than the wheel's."""
-        self._given = binaries
+    def __init__(self, folder: Path, settings: dict):
         self.folder = folder
         self.settings = settings
         self.data = folder / "pg"
@@ -50,7 +49,7 @@ class Postgres:
 
     @property
     def _binaries(self) -> Path:
-        return self._given or _binaries(self.folder)
+        return Path(self.settings.get("binaries") or _binaries(self.folder))
 
     @property
     def port(self) -> int:
@@ -131,7 +130,7 @@ class Postgres:
         """
         slots = ["--slot", slot] if slot else []
         self.copy_to(folder, "--write-recovery-conf", "--dbname", f"application_name={name}", *slots)
-        made = Postgres(folder, {**self.settings, "host": host}, self._given)
+        made = Postgres(folder, {**self.settings, "host": host})
         made.start()
         return made
 
@@ -212,7 +211,7 @@ def temporary_server(binaries: Path | None = None) -> Iterator[Postgres]:
     """A running server, which is removed afterwards."""
     folder = Path(tempfile.mkdtemp(prefix="pg-"))
     folder.chmod(0o755)
-    server = Postgres(folder, {}, binaries)
+    server = Postgres(folder, {"binaries": str(binaries)} if binaries else {})
     try:
         server.create(100)
         server.start()

@@ -11,16 +11,12 @@ import pytest
 
 from lab import playbooks
 from support.fleets.fleet import fleet, lab
+from support.machine.other_core import install_core
 
 __all__ = ["lab"]
 
 INVENTORY = "[atlasdb_services]\norders-1\n[timelock_servers]\ntl-1\n[all:vars]\nansible_connection=local\n"
 INVENTORY += "timelock_plan_file=plan.json\ntimelock_workflow_job_template=migrate\n"
-
-
-def install_core(version, folder):
-    pip = [sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--no-compile", f"--target={folder}"]
-    subprocess.run([*pip, f"ansible-core=={version}"], check=True)
 
 
 def play_with(core, inventory, playbook):

@@ -35,7 +35,7 @@ class Server:
     """A server that requires TLS. The database ``strict`` asks clients for a certificate too."""
 
     def __init__(self, folder: Path, tls: Path):
-        self.server = Postgres(folder, {}, SYSTEMS[-1])
+        self.server = Postgres(folder, {"binaries": str(SYSTEMS[-1])})
         self.server.create(20)
         settings = f"ssl = on\nssl_ca_file = '{tls / certificates.AUTHORITY}'\n"
         settings += f"ssl_cert_file = '{tls / certificates.CLIENT}'\nssl_key_file = '{tls / certificates.CLIENT_KEY}'\n"

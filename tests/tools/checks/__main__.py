@@ -55,7 +55,8 @@ def then(name: str, body: Callable[[Log], None], *groups: str, reads: tuple[str,
 
 def long(part: str) -> Check:
     """One of `make test-long`."""
-    return Check(f"long-{part}", functools.partial(suites.long, part), frozenset({f"long-{part}", "long"}))
+    body = suites.oldest if part == "oldest" else functools.partial(suites.long, part)
+    return Check(f"long-{part}", body, frozenset({f"long-{part}", "long"}))
 
 
 FILES = [
@@ -87,7 +88,6 @@ FLEETS = [
     # It begins at once, and outlasts the other lanes, which use one core each and leave it idle at times.
     then("integration", suites.integration),
     *(long(part) for part in PARTS if part not in WAITING),
-    Check("long-oldest", suites.oldest, frozenset({"long-oldest", "long"})),
     Check("real", suites.real, frozenset({"real"})),
 ]
 LANES = (FILES, SANITY, STORES, FLEETS)

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-PARTS = ("hosts", "kubernetes", "cassandra", "faults", "kills", "draws", "pairs", "lab", "slow")
+PARTS = ("hosts", "kubernetes", "cassandra", "faults", "kills", "draws", "pairs", "lab", "slow", "oldest")
 
 WAITING = ("slow",)
 """Their tests mostly wait, so they run beside the other parts."""

@@ -11,6 +11,7 @@ import os
 import yaml
 
 from checkout import BUILD, ROOT
+from checks import low_ends
 from checks.outcome import Failed, Log
 
 TASKS = ("extensions/", "playbooks/", "roles/")
@@ -21,8 +22,9 @@ def ruff(log: Log) -> None:
 
 
 def oldest_python(log: Log) -> None:
-    """Modules run with the node's Python, and ansible-core 2.19 supports 3.8 there."""
-    log.run("vermin", "--target=3.8-", "--violations", "--no-tips", "plugins/modules", "plugins/module_utils")
+    """Modules run with the node's Python, which may be as old as ansible-core 2.19 allows."""
+    target = f"--target={low_ends.NODE_PYTHON}-"
+    log.run("vermin", target, "--violations", "--no-tips", "plugins/modules", "plugins/module_utils")
 
 
 def yamllint(log: Log) -> None:

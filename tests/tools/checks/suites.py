@@ -12,7 +12,7 @@ import sys
 from collections.abc import Callable
 
 from checkout import BUILD, ROOT
-from checks import durations, fleets
+from checks import conda_forge, durations, fleets, low_ends
 from checks.outcome import Log
 from checks.parts import DEALT_SINGLY
 
@@ -118,7 +118,7 @@ def long(part: str, log: Log) -> None:
 
 
 def oldest(log: Log) -> None:
-    """What uses each library, with the lower bounds of requirements.txt."""
+    """On the controller's oldest Python and libraries: what uses each library, and the tests marked as of this part."""
     script = (
         'source tests/tools/environment.sh test && PYTHONPATH=$ANSIBLE_COLLECTIONS_PATH:tests python -m pytest "$@"'
     )
@@ -128,9 +128,19 @@ def oldest(log: Log) -> None:
         "-k",
         "each_name or target_port",
     )
+    marked = (INTEGRATION, "--long=oldest", "-rfEs")
+    settings = {"OLDEST": "1", "PYTHON": _find_oldest_python()}
     with fleets.only_run("long-oldest") as env:
-        for tests in (("-n2", "--dist=loadfile", FEW, *OF_LIBRARIES), route):
-            log.run("bash", "-c", script, "bash", "-q", *tests, env={**env, "OLDEST": "1"})
+        for tests in (("-n2", "--dist=loadfile", FEW, *OF_LIBRARIES), route, marked):
+            log.run("bash", "-c", script, "bash", "-q", *tests, env=env | settings)
+
+
+def _find_oldest_python() -> str:
+    """Return the Python that this environment was made from if it is the controller's oldest, or else conda-forge's."""
+    version = low_ends.CONTROLLER_PYTHON
+    if sys.version.startswith(f"{version}."):
+        return os.path.realpath(sys.executable)
+    return str(conda_forge.install(f"python={version}", "python"))
 
 
 def real(log: Log) -> None:
