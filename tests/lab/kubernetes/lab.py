@@ -18,10 +18,10 @@ from lab.kubernetes.workload import Workload
 from lab.lab import Lab
 
 
-def beside(cluster: Cluster, folder: Path) -> Lab:
+def beside(cluster: Cluster, folder: Path, lab_class: type[Lab] = Lab) -> Lab:
     """A lab without services in the cluster's network, which pods reach. Raises as Lab.up does."""
     with cluster.inside():
-        return Lab.up(folder, [], address=ADDRESS)
+        return lab_class.up(folder, [], address=ADDRESS)
 
 
 def add_to(everything: dict[str, Any], workloads: Iterable[Workload]) -> None:

@@ -122,9 +122,13 @@ class PodTemplate:
     def _written(self) -> list[str]:
         return [str(self.layout.journal), str(self.layout.shared(self.name)), self._compiled]
 
+    @property
+    def _read(self) -> set[str]:
+        return {"/usr", str(TESTS), sys.prefix, sys.base_prefix}
+
     def _places(self) -> dict[str, str]:
-        read = sorted({"/usr", str(TESTS), sys.prefix, sys.base_prefix})
-        return {**{one: one for one in (*read, *self._written)}, str(TRUST_STORE.parent): str(self.security)}
+        same = (*sorted(self._read), *self._written)
+        return {**{one: one for one in same}, str(TRUST_STORE.parent): str(self.security)}
 
     def _volume(self, number: int) -> str:
         return f"{self.name}-lab-{number}"
@@ -170,7 +174,7 @@ class PodTemplate:
             return [{"name": "config", "mountPath": f"{CONF}/{key}", "subPath": key} for key in self._keys]
         return [{"name": "config", "mountPath": CONF}]
 
-    def _command(self) -> list[str]:
+    def _program(self) -> list[str]:
         options = {
             "config": f"{CONF}/{INSTALL}", **({"runtime": f"{CONF}/{RUNTIME}"} if self.shape.runtime_file else {}),
             "service": self.name, "node": "$(POD_NAME)", "shared": self.layout.shared(self.name),
@@ -178,11 +182,14 @@ class PodTemplate:
             "start-seconds": self.shape.start_seconds,
         }  # fmt: skip
         words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
+        return [sys.executable, "-m", "lab.node", "--substitute", *words]
+
+    def _command(self) -> list[str]:
         first = ["/bin/sh", "-c", _WRITE_AT_START, "sh"] if self.shape.origin == VARIABLE else []
         if self.shape.seats:
             seats, shared = " ".join(map(str, range(self.shape.seats))), self.layout.shared(self.name)
             first += ["/bin/sh", "-c", _TAKE_A_SEAT.format(file=f"{CONF}/{INSTALL}", seats=seats, shared=shared), "sh"]
-        return [programs.INIT, "--", *first, sys.executable, "-m", "lab.node", "--substitute", *words]
+        return [programs.INIT, "--", *first, *self._program()]
 
     def _environment(self) -> list[Manifest]:
         fields = {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}

@@ -38,6 +38,8 @@ from lab.service import Service
 class Workload(Service):
     """Its `nodes` are none: pods come and go. It has a database, and is in the cluster once it is applied."""
 
+    template_class = PodTemplate
+
     def __init__(self, cluster: Cluster, lab: Lab, namespace: str, name: str, shape: Shape):
         settings = ServiceSettings(name, "kubernetes", leader=shape.has_leader_block, store=shape.store)
         super().__init__(lab.layout, "", settings)
@@ -62,7 +64,7 @@ class Workload(Service):
 
         source = f"{name}-{digest(json.dumps(self.files))}" if shape.hashed_name else name
         self.source = f"{shape.source.lower()}/{source}"
-        self._template = PodTemplate(lab.layout, name, shape, source, self.trust_store.parent)
+        self._template = self.template_class(lab.layout, name, shape, source, self.trust_store.parent)
 
     def reshape(self, **changes: Any) -> None:
         """Change its manifests, as its repository would. Nothing is applied."""

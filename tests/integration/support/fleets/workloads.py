@@ -217,7 +217,10 @@ def await_timestamps(workload: Workload, pods: list[str], count: int = 3) -> set
 
 
 @contextlib.contextmanager
-def workloads(cluster: Cluster, lab: Lab, folder: Path, *shapes: Shape, start: bool = True) -> Iterator[Workloads]:
+def workloads(
+    cluster: Cluster, lab: Lab, folder: Path, *shapes: Shape, start: bool = True,
+    workload_class: type[Workload] = Workload,
+) -> Iterator[Workloads]:  # fmt: skip
     """New services of these shapes under load, in namespaces that are removed after the block."""
     common = new_name()
     namespaces = [new_name() if shape.needs_own_namespace else common for shape in shapes]
@@ -226,7 +229,8 @@ def workloads(cluster: Cluster, lab: Lab, folder: Path, *shapes: Shape, start: b
             cluster.make_namespace(namespace)
             stack.callback(cluster.remove_namespace, namespace)
         placed = zip(namespaces, shapes, strict=True)
-        made = Workloads(cluster, lab, folder, [Workload(cluster, lab, at, new_name(), shape) for at, shape in placed])
+        services = [workload_class(cluster, lab, at, new_name(), shape) for at, shape in placed]
+        made = Workloads(cluster, lab, folder, services)
         stack.callback(made.pause_writers)
         made.load(2)
         if start:

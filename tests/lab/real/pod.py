@@ -1,0 +1,74 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A workload whose pod runs RealNode.java on the real client. Java is this machine's."""
+
+from __future__ import annotations
+
+import functools
+import shutil
+from pathlib import Path
+
+from lab.kubernetes.pod import CONF, INSTALL, PORT, TRUST_STORE, PodTemplate
+from lab.kubernetes.shape import Manifest
+from lab.kubernetes.workload import Workload
+from lab.processes import Process
+from lab.real import jars
+from lab.real.node import DROPWIZARD, FOR_FEIGN, compile_service
+
+
+class RealPodTemplate(PodTemplate):
+    def spec(self) -> Manifest:
+        """Raises CalledProcessError if the client's jars lack what the service uses."""
+        _pack(self._package)
+        return super().spec()
+
+    @property
+    def _package(self) -> Path:
+        return self.layout.folder / "package"
+
+    @property
+    def _read(self) -> set[str]:
+        home = _find_java().parents[1]
+        # Debian keeps these settings outside of Java's home.
+        settings = (home / "conf/security/java.security").resolve().parents[1]
+        return {"/usr", *map(str, (home, settings, self._package))}
+
+    def _program(self) -> list[str]:
+        shared, journal = self.layout.shared(self.name), self.layout.journal
+        facts = {"service": self.name, "node": "$(POD_NAME)", "shared": shared, "journal": journal}
+        return [
+            str(_find_java()), *jars.FRUGAL, FOR_FEIGN, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
+            "-cp", f"{self._package}/classes:{self._package}/lib/*", "lab.node.RealNode", "server", f"{CONF}/{INSTALL}",
+        ]  # fmt: skip
+
+
+class RealWorkload(Workload):
+    """Its shape must have one replica, and one file without variables: Dropwizard fills in none."""
+
+    template_class = RealPodTemplate
+
+    def _files(self, key_value_service: str) -> dict[str, str]:
+        _own_server, root, atlasdb = super()._files(key_value_service)[INSTALL].partition("\natlasdb:")
+        return {INSTALL: DROPWIZARD.format(host="0.0.0.0", port=PORT) + root + atlasdb}
+
+    def variables(self) -> dict[str, object]:
+        return super().variables() | {
+            "atlasdb_version": ".".join(map(str, jars.client_version() or ())),
+            "timelock_client_ssl": {"trustStorePath": str(TRUST_STORE), "trustStoreType": "PEM"},
+        }
+
+    def processes(self) -> list[Process]:
+        return self.cluster.processes(f"-Dlab.service={self.name}")
+
+
+@functools.cache
+def _pack(package: Path) -> None:
+    """The jars are copied, since the caller's may be links, or lie in a folder that the cluster does not see."""
+    shutil.copytree(jars.folder(jars.CLIENT), package / "lib")
+    compile_service(package / "classes")
+
+
+def _find_java() -> Path:
+    """The program itself, since a pod lacks the links that lead to it."""
+    return Path(shutil.which("java") or "java").resolve(strict=True)
