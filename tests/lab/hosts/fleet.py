@@ -108,7 +108,8 @@ class Hosts:
         self.key.parent.mkdir(mode=0o700)
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", self.hub, "-f", self.key], check=True)
         kind, key = (base / "etc/ssh/ssh_host_ed25519_key.pub").read_text().split()[:2]
-        self.known_hosts.write_text("".join(f"{host.address} {kind} {key}\n" for host in self.all.values()))
+        lines = [f"{host.address},{host.name} {kind} {key}\n" for host in self.all.values()]
+        self.known_hosts.write_text("".join(lines))
 
     @classmethod
     def attach(cls, lab_id: str) -> Hosts:

@@ -39,20 +39,25 @@ STORES = {"users": "cassandra", "accounts": "cassandra-tls"}
 class HostService(Service):
     """All nodes of one service, on hosts."""
 
-    def __init__(self, layout: Layout, settings: ServiceSettings, hosts: Hosts):
+    def __init__(self, layout: Layout, settings: ServiceSettings, hosts: Hosts, node_class: type[HostNode]):
         super().__init__(layout, "", settings)
-        self.nodes = [HostNode(layout, settings, hosts[node.name]) for node in settings.nodes]
+        self.nodes = [node_class(layout, settings, hosts[node.name]) for node in settings.nodes]
 
 
 class HostLab:
     """Made and taken down by one process, which does everything else from inside the hosts' network."""
+
+    unfounded_class: type[TimeLock] = Unfounded
+    node_class = HostNode
+    packages: tuple[str, ...] = ()
+    """Debian's, which its hosts have besides those of every host."""
 
     def __init__(self, folder: Path, hosts: Hosts, services: list[ServiceSettings], timelock: type[TimeLock]):
         self.hosts = hosts
         self.layout = Layout(folder.absolute())
         self.timelock = timelock(self.layout.timelock, [hosts[name] for name in TIMELOCK_HOSTS])
         self.services = {
-            service.name: HostService(self.layout, service, hosts) for service in services
+            service.name: HostService(self.layout, service, hosts, self.node_class) for service in services
         }  # fmt: skip
         self.settings = Settings(hosts.hub, str(hosts.place), timelock_urls=self.timelock.urls, services=services)
         self.settings.postgres["host"] = network.STORE_ADDRESS
@@ -85,9 +90,9 @@ class HostLab:
         ]  # fmt: skip
         names = TIMELOCK_HOSTS + [node.name for service in settings for node in service.nodes] + [*others]
         clusters.require(sorted({*stores.values()}))
-        hosts = Hosts.make(names, owned=owned)
+        hosts = Hosts.make(names, owned, cls.packages)
         try:
-            lab = cls(folder, hosts, settings, TimeLock if founded else Unfounded)
+            lab = cls(folder, hosts, settings, TimeLock if founded else cls.unfounded_class)
             with lab.inside():
                 lab._make(small_disks)
             return lab
@@ -147,7 +152,7 @@ class HostLab:
         service.settings.password = password
         for node in service.nodes:
             node.lay_out(block, [other.url for other in service.nodes], stores)
-            node.on.write(TRUST_STORE, self.timelock.ca_path.read_text())
+            node.trust(self.timelock.ca_path.read_bytes())
 
     def inside(self):
         return self.hosts.inside()

@@ -143,6 +143,10 @@ class HostNode(Node):
         else:
             self._write_script()
 
+    def trust(self, authority: bytes) -> None:
+        """From its next start on it trusts only this authority, in PEM, for TimeLock."""
+        self.on.write(TRUST_STORE, authority.decode())
+
     def _ask_health(self) -> tuple[int, bytes]:
         """Its host may be down or cut off, and cannot be asked about the process."""
         return self._ask("GET", "/health", 10)

@@ -90,20 +90,30 @@ class TimeLock:
             programs.add_unit(host, f"{UNIT}.service", unit, "multi-user.target")
 
     def wait_ready(self) -> None:
+        """Until it is as a new lab has it."""
+        self.wait_answering()
+
+    def wait_answering(self) -> None:
         """Until every node answers, from inside the hosts' network. Raises RuntimeError."""
         deadline = time.monotonic() + READY_SECONDS
         for host in self.hosts:
-            while self._ask(host) is None:
+            while self._ping(host) is None:
                 if time.monotonic() > deadline:
                     raise RuntimeError(f"{host.name}: {programs.log(host, UNIT)}")
                 time.sleep(0.1)
 
-    def _ask(self, host: Host) -> int | None:
+    def find_leader(self) -> Host | None:
+        """The host whose node leads; None unless just one says so."""
+        leading = [host for host in self.hosts if self._ping(host) == b"true"]
+        return leading[0] if len(leading) == 1 else None
+
+    def _ping(self, host: Host) -> bytes | None:
+        """What its node answers when asked whether it leads."""
         context = ssl.create_default_context(cafile=os.fspath(self.ca_path))
         connection = http.client.HTTPSConnection(host.address, PORTS["application"], timeout=2, context=context)
         try:
             connection.request("GET", "/leader/ping")
-            return connection.getresponse().status
+            return connection.getresponse().read()
         except (OSError, http.client.HTTPException):
             return None
         finally:
@@ -113,20 +123,25 @@ class TimeLock:
 class Unfounded(TimeLock):
     """Hosts with nothing but a Java, of which the role timelock_server is to make a cluster, and what it is given."""
 
-    VERSION = "0.1175.0"
+    NAMES: tuple[str, ...] = ("localhost",)
+    """Those in the servers' certificate, besides their addresses."""
     DATA = "/srv/timelock"
     """Outside of the installation, as on a disk of its own."""
 
     def __init__(self, folder: Path, hosts: list[Host]):
         super().__init__(folder, hosts)
-        self._package = folder / f"timelock-server-{self.VERSION}.sls.tgz"
+        self._package = folder / f"timelock-server-{self.version}.sls.tgz"
         self._key_store = folder / "tls/server.p12"
         self._password = secrets.token_hex(12)
         self._checksum = ""
 
+    @property
+    def version(self) -> str:
+        return "0.1175.0"
+
     def variables(self) -> dict[str, object]:
         return {
-            "timelock_server_version": self.VERSION, "timelock_server_distribution": str(self._package),
+            "timelock_server_version": self.version, "timelock_server_distribution": str(self._package),
             "timelock_server_checksum": self._checksum, "timelock_server_keystore": str(self._key_store),
             "timelock_server_keystore_password": self._password, "timelock_server_truststore": str(self.ca_path),
             "timelock_server_data_directory": f"{self.DATA}/paxos",
@@ -134,11 +149,15 @@ class Unfounded(TimeLock):
         }  # fmt: skip
 
     def write(self) -> None:
-        make_authority(str(self.folder), [host.address for host in self.hosts])
+        make_authority(str(self.folder), [host.address for host in self.hosts], names=self.NAMES)
         self._key_store.write_bytes(_key_store(self.folder / "tls", self._password))
-        self._checksum = package.write_package(self._package, self.VERSION)
+        self._checksum = self._write_programs()
+
+    def _write_programs(self) -> str:
+        """The package, and what the hosts need to run it; the package's checksum."""
         for host in self.hosts:
             package.write_java(host.root / JAVA)
+        return package.write_package(self._package, self.version)
 
     def wait_ready(self) -> None:
         """There is nothing to wait for before the role has run."""

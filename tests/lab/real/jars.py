@@ -29,5 +29,11 @@ def client_version() -> tuple[int, ...] | None:
     return tuple(map(int, found.groups())) if found else None
 
 
+def server_version() -> str:
+    """That in the name of the server's jar timelock-server. Raises ValueError unless there is just one."""
+    (version,) = re.findall(r"timelock-server-(\d+\.\d+\.\d+)\.jar", " ".join(os.listdir(folder(SERVER))))
+    return str(version)
+
+
 def allows_several_embedded_nodes() -> bool:
     return (client_version() or ()) < ONE_LEADER_SINCE

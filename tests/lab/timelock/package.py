@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A package with the layout of TimeLock's own distribution that holds the simulator, and a Java that runs it."""
+"""A package with the layout of TimeLock's own distribution, and a Java that runs the simulator in such a package."""
 from __future__ import annotations
 
 import hashlib
@@ -9,6 +9,7 @@ import shutil
 import tarfile
 import tempfile
 import zipfile
+from collections.abc import Sequence
 from pathlib import Path
 
 import yaml
@@ -16,6 +17,8 @@ import yaml
 TESTS = Path(__file__).resolve().parents[2]
 MAIN = "com.palantir.atlasdb.timelock.TimeLockServerLauncher"
 PYTHON = "/usr/bin/python3"
+JAVA_OPTIONS = ("-XX:-UseBiasedLocking", "-XX:+UseParallelGC")
+"""Two of those that the real distribution has."""
 
 INIT = """#!/bin/bash
 # As init.sh of sls-packaging 7.13.0 with go-java-launcher: console ends with 0 whatever Java has ended with.
@@ -28,8 +31,10 @@ launch() {
         exit 2
     fi
     (umask 077 && mkdir -p var/data/tmp) || exit 2
-    exec "$JAVA_HOME/bin/java" -Djava.io.tmpdir=var/data/tmp \\
-        -classpath "$PWD/service/lib/timelock-server-VERSION.jar" MAIN server var/conf/timelock.yml
+    mapfile -t options < <(sed -n 's/^- //p' service/bin/launcher-static.yml)
+    jars=("$PWD"/service/lib/*.jar)
+    exec "$JAVA_HOME/bin/java" -Djava.io.tmpdir=var/data/tmp "${options[@]}" \\
+        -classpath "$(IFS=: && echo "${jars[*]}")" MAIN server var/conf/timelock.yml
 }
 runs() {
     kill -0 "$(cat "$pid_file")" 2>/dev/null
@@ -83,24 +88,33 @@ PYTHONPATH="$jar" exec {PYTHON} -m lab.timelock.server "$@"
 
 
 def write_package(path: Path, version: str) -> str:
-    """A `.sls.tgz` of that version; its checksum, as the role takes it."""
+    """A `.sls.tgz` of that version with the simulator; its checksum, as the role takes it."""
     with tempfile.TemporaryDirectory() as folder:
-        top = Path(folder, f"timelock-server-{version}")
-        _write(top / "deployment/manifest.yml", yaml.safe_dump({
-            "manifest-version": "1.0", "product-group": "com.palantir.timelock", "product-name": "timelock-server",
-            "product-version": version}))
-        _write(top / "service/bin/init.sh", INIT.replace("VERSION", version).replace("MAIN", MAIN), 0o755)
-        _write(top / "service/bin/launcher-static.yml", "jvmOpts:\n- -XX:-UseBiasedLocking\n- -XX:+UseParallelGC\n")
-        _write(top / "var/conf/timelock.yml", "install: {paxos: {is-new-service: false}}\n")
-        jar = top / f"service/lib/timelock-server-{version}.jar"
-        jar.parent.mkdir()
+        jar = Path(folder, f"timelock-server-{version}.jar")
         with zipfile.ZipFile(jar, "w") as archive:
             archive.writestr("lab/__init__.py", "")
             for source in sorted((TESTS / "lab/timelock").glob("*.py")):
                 archive.write(source, f"lab/timelock/{source.name}")
             for source in sorted(Path(yaml.__file__).parent.glob("*.py")):
                 archive.write(source, f"yaml/{source.name}")
-        with tarfile.open(path, "w:gz") as archive:
+        return pack_jars(path, version, [jar], JAVA_OPTIONS)
+
+
+def pack_jars(path: Path, version: str, jars: Sequence[Path], java_options: Sequence[str]) -> str:
+    """A `.sls.tgz` of that version that starts Java with these options on these jars; its checksum."""
+    with tempfile.TemporaryDirectory() as folder:
+        top = Path(folder, f"timelock-server-{version}")
+        _write(top / "deployment/manifest.yml", yaml.safe_dump({
+            "manifest-version": "1.0", "product-group": "com.palantir.timelock", "product-name": "timelock-server",
+            "product-version": version}))
+        _write(top / "service/bin/init.sh", INIT.replace("MAIN", MAIN), 0o755)
+        _write(top / "service/bin/launcher-static.yml", yaml.safe_dump({"jvmOpts": list(java_options)}))
+        _write(top / "var/conf/timelock.yml", "install: {paxos: {is-new-service: false}}\n")
+        (top / "service/lib").mkdir()
+        for jar in jars:
+            shutil.copyfile(jar, top / "service/lib" / jar.name)
+        # Jars are compressed already.
+        with tarfile.open(path, "w:gz", compresslevel=0) as archive:
             archive.add(top, top.name)
     return f"sha256:{hashlib.sha256(path.read_bytes()).hexdigest()}"
 
