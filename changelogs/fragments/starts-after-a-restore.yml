@@ -31,6 +31,9 @@ bugfixes:
   - >-
     plan, status, resume - with an unfinished run, a session whose address PostgreSQL hides from the run's login no
     longer ends the plan with ``internal-error``. It counts as an unknown client's.
+  - >-
+    status, plan - if a closed store was restored from before the migration, a note said "Keep the nodes' embedded
+    files", although the nodes were on TimeLock and a start with those files would repeat timestamps. The note is gone.
 minor_changes:
   - >-
     status, plan - a database that was restored or moved since the last run counts against the start of an embedded

@@ -112,6 +112,8 @@ def was_timelock_blocked_since_rollback(service: ServiceFacts) -> bool:
 
 def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note on what a node's start on TimeLock would do, for a store that a rollback closed to migration."""
+    if service.timelock_node_names and service.store_reading.count_lost_runs(service.readings):
+        return []  # The store is from before a migration. On its old bound, embedded files would repeat timestamps.
     who = "run" if may_be_closed_on_request(service) else "rollback"
     if is_closed_to_timelock_starts(service):
         error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR

@@ -88,3 +88,13 @@ def test_an_invalidation_after_a_rollback_alarms_and_refuses_no_further_rollback
 def test_one_that_is_on_record_does_not(since):
     _plan, status = planned(fleets.nodes(*["timelock"] * 3), fleets.invalidated(record={**ROLLED_BACK, **since}))
     assert not status["alarming"]
+
+
+@pytest.mark.parametrize("node", ["timelock", "timelock down seen"])
+@pytest.mark.parametrize(("obeyed", "is_advised"), [(3, True), (4, False)])
+def test_embedded_files_are_not_advised_if_the_closed_store_is_from_before_a_migration(node, obeyed, is_advised):
+    nodes = fleets.nodes(*[node] * 3)
+    for member in nodes:
+        member["look"]["probe"]["epoch"] = {"service": "orders", "run_id": "earlier", "epoch": obeyed}
+    plan, _status = planned(nodes, closed())
+    assert ("Keep the nodes' embedded files" in " ".join(plan["notes"])) == is_advised
