@@ -60,7 +60,7 @@ def test_the_readmes_service_is_migrated_while_the_leader_is_killed_and_is_resto
         ledger.excuse(lab.layout.journal, SERVICE, backed_up, time.monotonic_ns())
         restored = ledger.judge(lab.layout.journal, SERVICE)
         assert services.store(orders)[0] == ACTIVE
-        repair, resume = _follow_status(services)
+        repair, resume = services.follow_status()
         assert "timelock_repair_action=invalidate" in repair and "resume" in resume
         services.assert_migrated()
         repaired = _assert_read_back(services, restored)
@@ -78,22 +78,6 @@ def _assert_closed(services):
     run, status = services.status_of(services.services[0])
     assert run.ok and re.search(r"orders +embedded .* closed \d+", run.output), run.tail
     assert status["up"] == f"{len(services.nodes)}/{len(services.nodes)}", run.tail
-
-
-def _follow_status(services):
-    """Step 6 of 'Somebody restored a backup': type what the status prints, until it prints nothing. Return all that."""
-    typed = []
-    while True:
-        status = services.play("status.yml", "-e", "timelock_fresh=true")
-        commands = re.findall(r"(?m)^ *(.*ansible-playbook .*)$", "\n".join(status.said()))
-        if not commands:
-            assert status.ok, status.tail
-            return typed
-        command = commands[0]  # Any further one is an alternative, such as the rollback.
-        assert command not in typed, status.tail
-        run = services.type(command)
-        assert run.ok, run.tail
-        typed.append(command)
 
 
 def _assert_read_back(services, earlier):

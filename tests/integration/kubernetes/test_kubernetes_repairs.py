@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import re
 import shutil
 
 import pytest
@@ -14,7 +13,7 @@ import pytest
 from lab import by_hand
 from lab.kubernetes.cluster import until
 from lab.kubernetes.shape import SECRET, STATEFUL_SET, Shape
-from support.databases.postgres_tools import call_postgres_tool
+from support.databases.postgres_tools import call_postgres_tool, drop_schemas_and_load
 from support.fleets.fleet import ACTIVE, INVALIDATED, STATE
 from support.fleets.workloads import cluster, lab, workloads
 
@@ -24,6 +23,7 @@ pytestmark = pytest.mark.long("kubernetes")
 
 FRESH = ("-e", "timelock_fresh=true")
 MARGIN = 5_000_000
+SCHEMAS = "public, atlasdb_timelock"
 
 
 def _last_issued(workload) -> int:
@@ -33,16 +33,6 @@ def _last_issued(workload) -> int:
 def _scale_to_zero(workload) -> None:
     workload.kubectl("scale", workload.unit, "--replicas=0")
     until(lambda: not workload.pods(), workload.described)
-
-
-def _back_up_database(lab, workload) -> bytes:
-    return call_postgres_tool(lab, workload, "pg_dump")
-
-
-def _restore_database(lab, workload, dump: bytes) -> None:
-    schemas = f"DROP SCHEMA public, atlasdb_timelock CASCADE; CREATE SCHEMA public AUTHORIZATION {workload.name};\n"
-    options = ("--single-transaction", "--set=ON_ERROR_STOP=1", "--file=-")
-    call_postgres_tool(lab, workload, "psql", *options, dump=schemas.encode() + dump)
 
 
 def _copy_timelocks_data(lab, source, target) -> None:
@@ -57,8 +47,7 @@ def _copy_timelocks_data(lab, source, target) -> None:
 def _follow_status(services, *expected: str) -> None:
     """Type the one command of the status that has the `expected` words, with a safe number if it asks for one."""
     (workload,), status = services.workloads, services.play("status.yml", *FRESH)
-    commands = re.findall(r"type:\s+(.*)", "\n".join(status.said()))
-    fitting = [command for command in commands if all(word in command for word in expected)]
+    fitting = [command for command in status.commands if all(word in command for word in expected)]
     assert len(fitting) == 1, status.tail
     (command,) = fitting
     if "ansible-playbook" in command:
@@ -78,11 +67,11 @@ def test_a_stateful_set_is_repaired_after_restores_of_its_database_before_and_af
 ):
     with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, 2, SECRET)) as services:
         (workload,) = services.workloads
-        dump = _back_up_database(lab, workload)
+        dump = call_postgres_tool(lab, workload, "pg_dump")
         services.succeed("rehearse.yml")
         services.await_more_timestamps()
         serving = workload.processes()
-        _restore_database(lab, workload, dump)
+        drop_schemas_and_load(lab, workload, SCHEMAS, dump)
         assert services.store(workload)[1] < _last_issued(workload), "a start on this bound would have been harmless"
 
         _follow_status(services, "timelock_repair_action=raise")
@@ -90,12 +79,12 @@ def test_a_stateful_set_is_repaired_after_restores_of_its_database_before_and_af
         services.assert_as_before()
         assert not set(serving) & set(workload.processes())
 
-        dump = _back_up_database(lab, workload)
+        dump = call_postgres_tool(lab, workload, "pg_dump")
         services.migrate()
         _copy_timelocks_data(lab, lab.layout.timelock, tmp_path / "backup")
         services.await_more_timestamps()
         serving = workload.processes()
-        _restore_database(lab, workload, dump)
+        drop_schemas_and_load(lab, workload, SCHEMAS, dump)
         assert services.store(workload)[0] == ACTIVE
 
         _follow_status(services, "timelock_repair_action=invalidate")
@@ -147,11 +136,11 @@ def test_a_deployment_whose_store_is_opened_migrates_itself_which_is_accepted(cl
 def test_a_deployment_at_zero_is_raised_and_started_and_its_half_migration_by_hand_is_finished(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(replicas=1)) as services:
         (workload,) = services.workloads
-        dump = _back_up_database(lab, workload)
+        dump = call_postgres_tool(lab, workload, "pg_dump")
         services.succeed("rehearse.yml")
         services.await_more_timestamps()
         _scale_to_zero(workload)
-        _restore_database(lab, workload, dump)
+        drop_schemas_and_load(lab, workload, SCHEMAS, dump)
         assert services.store(workload)[1] < _last_issued(workload), "a start on this bound would have been harmless"
 
         _follow_status(services, "timelock_repair_action=raise")

@@ -11,21 +11,13 @@ import re
 import pytest
 
 from lab.cassandra.snapshots import Snapshot
-from lab.lab import Lab
-from lab.service import Service
-from support.databases.postgres_tools import call_postgres_tool
+from support.databases.postgres_tools import call_postgres_tool, drop_schemas_and_load
 from support.fleets.fleet import ACTIVE, CASSANDRA, Fleet, Run, fleet, lab
 
 __all__ = ["lab"]
 
 CLOSES_STORE = ("-e", "timelock_rehearse_closes_store=true")
 START_BY_HAND = "On the host of"
-
-
-def _drop_schemas_and_load(lab: Lab, service: Service, schemas: str, dump: bytes) -> None:
-    statements = f"DROP SCHEMA {schemas} CASCADE; CREATE SCHEMA public AUTHORIZATION {service.name};\n"
-    options = ("--single-transaction", "--set=ON_ERROR_STOP=1", "--file=-")
-    call_postgres_tool(lab, service, "psql", *options, dump=statements.encode() + dump)
 
 
 def _rehearse_and_stop(services: Fleet, *options: str) -> int:
@@ -81,7 +73,7 @@ def test_a_dump_from_before_a_rehearsal_is_loaded_into_a_dropped_schema_and_the_
         (service,) = services.services
         dump = call_postgres_tool(lab, service, "pg_dump")
         last_issued = _rehearse_and_stop(services)
-        _drop_schemas_and_load(lab, service, "public", dump)
+        drop_schemas_and_load(lab, service, "public", dump)
         _assert_embedded_service_is_repaired(services, last_issued)
 
 
@@ -94,7 +86,7 @@ def test_a_dump_with_an_older_record_replaces_both_schemas_of_a_migrated_service
         services.migrate()
         services.await_more_timestamps()
         service.stop()
-        _drop_schemas_and_load(lab, service, "public, atlasdb_timelock", dump)
+        drop_schemas_and_load(lab, service, "public, atlasdb_timelock", dump)
         assert services.store(service)[0] == ACTIVE
         _type_printed_repair(services, "invalidate")
         resumed = services.play("resume.yml")

@@ -25,3 +25,10 @@ def call_postgres_tool(lab: Lab, service: Service, tool: str, *options: str, dum
     done = subprocess.run([program, *login, *options], env=environment, input=dump, capture_output=True, check=False)
     assert done.returncode == 0, done.stderr.decode()
     return done.stdout
+
+
+def drop_schemas_and_load(lab: Lab, service: Service, schemas: str, dump: bytes) -> None:
+    """Restore a plain ``dump`` in place of the ``schemas``, which are listed as in SQL."""
+    statements = f"DROP SCHEMA {schemas} CASCADE; CREATE SCHEMA public AUTHORIZATION {service.name};\n"
+    options = ("--single-transaction", "--set=ON_ERROR_STOP=1", "--file=-")
+    call_postgres_tool(lab, service, "psql", *options, dump=statements.encode() + dump)

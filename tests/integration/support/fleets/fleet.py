@@ -351,6 +351,19 @@ class Fleet:
         _option, _inventory, playbook, *arguments = words[program + 1 :]
         return self.play(Path(playbook).name, *arguments, **dict(word.split("=", 1) for word in words[:program]))
 
+    def follow_status(self) -> list[str]:
+        """Type what the status prints, as the manual says for a restore, until all is well. Return those commands."""
+        typed = []
+        while True:
+            status = self.play("status.yml", "-e", "timelock_fresh=true")
+            if status.ok and all("migrate.yml" in command for command in status.commands):
+                return typed
+            # Any command after the first is an alternative, such as the rollback.
+            assert status.commands and status.commands[0] not in typed, status.tail
+            typed.append(status.commands[0])
+            run = self.type(typed[-1])
+            assert run.ok, run.tail
+
     @contextlib.contextmanager
     def paused(self, moment: str, *arguments: str, playbook: str = "migrate.yml") -> Iterator[Run]:
         """The playbook, waiting at the moment; it goes on after the block, and to its end."""
