@@ -13,7 +13,7 @@ from ..bound import INVALIDATED
 from ..proofs import Guard, Stamp
 from ..readings import NodeReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
-from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry, list_namespaces
 from . import restores, second_service, starts
 from .epochs import OWN, STAGED, Permit
 from .missing_nodes import count_nodes
@@ -49,6 +49,7 @@ def decide_write(
     seen = seen._replace(nodes=expire_readings(seen, now))
     sources = update_sources(store, seen, guard, now)
     _require_whole_inventory(changes, sources, store, seen)
+    _require_no_pending_reactivation(changes, sources, store)
     allowed = _keep_fenced_service_on_record(changes, sources, store, seen)
 
     left_out: dict[str, str] = {}
@@ -88,6 +89,18 @@ def _require_whole_inventory(
     count = count_nodes(changes.get("service", "the service"), changes["direction"], sources, store, seen.nodes)
     if count.refusal:
         raise count.refusal
+
+
+def _require_no_pending_reactivation(changes: Mapping[str, Any], sources: Sources, store: StoreReading) -> None:
+    """Rule 3: refuse to give up an unfinished rollback that may have sent its reactivation of the bound.
+
+    Cassandra cannot tie that write to the lock, so it may still arrive. It would then make the bound live beside nodes
+    on TimeLock. No rollback has sent it while a node on record is still on a namespace (``require_reactivation``).
+    """
+    gives_up_rollback = store.unfinished == "reverse" and changes.get("direction", "reverse") != "reverse"
+    if gives_up_rollback and store.state == INVALIDATED and not list_namespaces(sources.nodes.values()):
+        found = "The unfinished rollback has taken every node off TimeLock, and may be about to reactivate the bound."
+        raise Refusal("reverse-unfinished", found)
 
 
 def _keep_fenced_service_on_record(

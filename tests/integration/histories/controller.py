@@ -398,7 +398,7 @@ class Run(Interpreter):
             except _Exit as ended:
                 return ended.args[0] if host.is_reachable else dict(_UNREACHABLE)
             except PowerCut:
-                host.is_on, host.client = False, None
+                host.is_on, host.client, host.deaths = False, None, host.deaths + 1
             finally:
                 (MACHINE.host, MACHINE.permit), MACHINE.renames_until_power_cut = outer, None
                 _check_call(host, module, params, has_changed=before != (host.files, host.client))

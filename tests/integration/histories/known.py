@@ -312,6 +312,12 @@ CASES = {
         Edit("planning/turns.py", "node.serving.may_be_stopped", "not node.serves"),
         Edit("procedures/rolling.py", 'bool(probe.get("may_be_stopped"))', 'not probe["serves"]'),
     ),
+    "a rollback is not given up while its reactivation may still arrive": _case(
+        [MIGRATE, Command("reverse.yml", (Event("delay_write_and_kill", None, "reverse_restore", 2),)),
+         MIGRATE._replace(sabotage=768830784), Event("reimage_from_smaller", ONE)],
+        Edit("gate/changes.py", "if gives_up_rollback and", "if False and"),
+        setup=BLIND, is_hostile=True,
+    ),
     "no start is printed for tables that were restored beside the record": _case(
         [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],
         Edit("gate/restores.py", "if not store.is_live or not has_embedded_node:", "if True:"),
@@ -349,6 +355,11 @@ CASES = {
         [MIGRATE, Backup("migrated"), Command("reverse.yml"), Backup("embedded"), MIGRATE,
          Restore(((TABLES, "migrated"), (FILES, "embedded")))],
         Edit("planning/checks/timestamp_source_checks.py", "is_below_final_bound(service.store_reading)"),
+    ),
+    "a rollback that fails starts no node on a TimeLock that has lost its data": _case(
+        [Backup("early"), MIGRATE,
+         Restore(((TIMELOCK, "early"),), events=(Event("time_out", None, "quiet_stop", 2),), prefers_alternative=True)],
+        Edit("procedures/failure/recover.py", "_would_restore_onto_lost_timelock(inputs):", "False:"),
     ),
     "the held file of a repair offers no release": _case(
         [Backup("early", is_busy=True),

@@ -36,6 +36,7 @@ from . import messages
 from .decision import (
     FORWARD_ONLY,
     HALF_RENAMED,
+    HALF_ROLLED_BACK,
     MAY_MIGRATE_ITSELF,
     OLD_LOGIN_DISABLED,
     RECORD_NOT_WRITTEN,
@@ -58,6 +59,8 @@ def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     # The nodes that an unfinished run of another procedure holds are not those of a rolling restart to start.
     if not lock.succeeded or (context.procedure.keeps_namespace and lock.document.get("unfinished")):
         return RecoveryDecision(way=UNTOUCHED)
+    if _would_restore_onto_lost_timelock(inputs):
+        return RecoveryDecision(way=HALF_ROLLED_BACK)
     try:
         if not context.procedure.keeps_namespace:
             decision = _ask_gate(caller, inputs)
@@ -68,6 +71,17 @@ def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
         decision.way = RESTORE if is_untouched else UNKNOWN
     decision.nodes = [node for node in context.nodes if decision.way == RESTORE and node not in inputs.plan.absent]
     return decision
+
+
+def _would_restore_onto_lost_timelock(inputs: StepInput) -> bool:
+    """Return whether a rollback has held nodes, and the operator has said that their TimeLock is lost.
+
+    The gate trusts TimeLock to keep its counter, and so would let them start. But a lost TimeLock may answer without
+    its data, and would then repeat the service's timestamps.
+    """
+    plan = inputs.plan
+    is_lost = inputs.context.procedure.reactivates_bound and plan.highest_issued is not None and not plan.highest_proved
+    return is_lost and bool(_list_held(inputs))
 
 
 def _ask_gate(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
