@@ -25,7 +25,7 @@ import java.util.stream.LongStream;
 
 /**
  * The service's data: numbered entries in a table of AtlasDB, and a row that counts them. Each transaction reads the
- * count and appends the next entry. A transaction with an old timestamp reads an old count, and so uses a number again.
+ * count and appends the next entry. A transaction with an old timestamp does not see the newest entries.
  * The file that this class writes is described, and judged, in ledger.py.
  */
 final class Ledger {
