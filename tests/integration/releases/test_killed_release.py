@@ -1,18 +1,22 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A release itself leaves what its recorded data lacks: a killed rollback or rename, or anything on Cassandra."""
+"""A release itself leaves what its data lacks: a killed rollback, rename or repair, or anything on Cassandra."""
 
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Callable
 
 import pytest
 import yaml
 
 from lab import playbooks
+from lab.cassandra.snapshots import Snapshot
+from lab.layout import POSTGRES
 from lab.postgres import SUPERUSER
 from support.databases.fence_logins import as_superuser
+from support.databases.postgres_tools import call_postgres_tool
 from support.databases.site_audit import build_site_audit
 from support.faults.kills import kill_at
 from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, fleet, lab
@@ -22,7 +26,8 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("kills")
 
-COMMITS = {"0.5.0": "9eef5e99", "0.6.0": "7c7a0010", "1.0.0": "f806b3ad"}
+COMMITS = {"0.5.0": "9eef5e99", "0.6.0": "7c7a0010", "1.0.0": "f806b3ad", "1.1.0": "ee6b7d4e"}
+ONLY_1_1_0 = pytest.mark.parametrize("release", [COMMITS["1.1.0"]], ids=["1.1.0"], indirect=True)
 
 
 @pytest.fixture(scope="module", params=COMMITS.values(), ids=COMMITS.keys())
@@ -96,7 +101,7 @@ def test_resume_and_abort_finish_its_migration_in_a_database_that_audits_every_t
 
 
 @pytest.mark.long("cassandra")
-@pytest.mark.parametrize("release", [COMMITS["1.0.0"]], ids=["1.0.0"], indirect=True)
+@pytest.mark.parametrize("release", [COMMITS["1.0.0"], COMMITS["1.1.0"]], ids=["1.0.0", "1.1.0"], indirect=True)
 @pytest.mark.parametrize(
     ("there", "back"),
     [(None, None), ("begin-invalidate", "begin-reverse_restore"), ("end-invalidate", "end-reverse_restore")],
@@ -113,7 +118,7 @@ def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_
                 kill_at(services, playbook, moment)
             else:
                 play(playbook)
-                assert services.report()[0]["by"]["collection"] == "1.0.0"
+                assert services.report()[0]["by"]["collection"] in COMMITS
 
     cassandra_here.require()
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,), rate=2) as services:
@@ -130,4 +135,60 @@ def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_
         services.assert_as_before()
 
         play("migrate.yml")
+        services.assert_migrated()
+
+
+@pytest.fixture(params=[POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))])
+def store(request):
+    if request.param == CASSANDRA:
+        cassandra_here.require()
+    return request.param
+
+
+def _back_up_tables(services: Fleet, store: str) -> Callable[[], object]:
+    """Return what restores the service's own tables, and leaves the record as it is."""
+    (service,) = services.services
+    if store == CASSANDRA:
+        return Snapshot(services.lab.cassandra[CASSANDRA], service.name, ["_timestamp", "_punch"]).restore
+    dump = call_postgres_tool(services.lab, service, "pg_dump", "--format=custom")
+    return lambda: call_postgres_tool(services.lab, service, "pg_restore", "--clean", "--if-exists", dump=dump)
+
+
+def _kill_its_repair(services: Fleet, release, store: str, playbook: str, moment: str, *options: str) -> None:
+    """The release runs the playbook, which a restore undoes. Its repair with the ``options`` is killed."""
+    (service,) = services.services
+    services.set(timelock_quiet_seconds=1)
+    restore = _back_up_tables(services, store)
+    with _installed(release):
+        run = services.play(str(release / "playbooks" / playbook))
+        assert run.ok, run.tail
+        services.await_more_timestamps()
+        last_issued = service.nodes[0].fresh()
+        service.stop()
+        restore()
+        state, bound = services.store(service)
+        assert state == ACTIVE and bound < last_issued, "a start on this bound would have been harmless"
+        safe_number = ("-e", f"timelock_highest_issued={last_issued + 5_000_000}")
+        kill_at(services, str(release / "playbooks/repair.yml"), moment, *options, *safe_number)
+
+
+@ONLY_1_1_0
+@pytest.mark.parametrize("moment", ["begin-raise_bound", "end-raise_bound"])
+def test_the_status_leads_to_the_end_of_its_killed_raise(lab, tmp_path, release, store, moment):
+    with fleet(lab, tmp_path, 1, stores=(store,), rate=2) as services:
+        _kill_its_repair(services, release, store, "rehearse.yml", moment, "-e", "timelock_repair_action=raise")
+
+        services.follow_status()
+
+        services.assert_as_before()
+
+
+@ONLY_1_1_0
+@pytest.mark.parametrize("moment", ["begin-repair", "end-repair"])
+def test_the_status_leads_to_the_end_of_its_killed_invalidation(lab, tmp_path, release, store, moment):
+    with fleet(lab, tmp_path, 1, stores=(store,), rate=2) as services:
+        _kill_its_repair(services, release, store, "migrate.yml", moment, "-e", "timelock_repair_action=invalidate")
+
+        services.follow_status()
+
         services.assert_migrated()
