@@ -9,6 +9,7 @@ import functools
 import shlex
 import shutil
 import subprocess
+from collections.abc import Mapping
 from pathlib import Path
 
 from lab.layout import Layout, NodeSettings, ServiceSettings, write_whole
@@ -61,11 +62,14 @@ class RealNode(Node):
 
     def command(self, config_path: Path | None = None) -> str:
         facts = {"service": self.service.name, "node": self.name, "shared": self._shared, "journal": self._journal}
-        return shlex.join([
-            "java", *jars.FRUGAL, FOR_FEIGN, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
-            "-cp", f"{self._classes}:service/lib/*", "lab.node.RealNode",
-            "server", str(config_path or self.config_path),
-        ])  # fmt: skip
+        class_path = f"{self._classes}:service/lib/*"
+        return shlex.join(["java", *list_java_arguments(facts, class_path, config_path or self.config_path)])
+
+
+def list_java_arguments(facts: Mapping[str, object], class_path: str, config_path: str | Path) -> list[str]:
+    """Those that start RealNode.java. The `facts` are its properties: service, node, shared and journal."""
+    properties = [f"-Dlab.{name}={value}" for name, value in facts.items()]
+    return [*jars.FRUGAL, FOR_FEIGN, *properties, "-cp", class_path, "lab.node.RealNode", "server", str(config_path)]
 
 
 @functools.cache

@@ -19,7 +19,7 @@ from lab.hosts.node import JOURNAL, SHARED, UNIT, HostNode
 from lab.hosts.timelock import Unfounded
 from lab.layout import Layout, ServiceSettings
 from lab.real import jars
-from lab.real.node import DROPWIZARD, FOR_FEIGN, compile_service
+from lab.real.node import DROPWIZARD, compile_service, list_java_arguments
 from lab.timelock import package
 
 TRUST_STORE = "/etc/pki/timelock-trust.jks"
@@ -81,10 +81,8 @@ class RealHostNode(HostNode):
     def command(self, config_path: str | Path | None = None) -> str:
         service = self.service.name
         facts = {"service": service, "node": self.name, "shared": f"{SHARED}/{service}/shared", "journal": JOURNAL}
-        return shlex.join([
-            "/usr/bin/java", *jars.FRUGAL, FOR_FEIGN, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
-            "-cp", "service/classes:service/lib/*", "lab.node.RealNode", "server", str(config_path or self.install),
-        ])  # fmt: skip
+        class_path = "service/classes:service/lib/*"
+        return shlex.join(["/usr/bin/java", *list_java_arguments(facts, class_path, config_path or self.install)])
 
 
 class RealHostLab(HostLab):

@@ -14,7 +14,7 @@ from lab.kubernetes.shape import Manifest
 from lab.kubernetes.workload import Workload
 from lab.processes import Process
 from lab.real import jars
-from lab.real.node import DROPWIZARD, FOR_FEIGN, compile_service
+from lab.real.node import DROPWIZARD, compile_service, list_java_arguments
 
 
 class RealPodTemplate(PodTemplate):
@@ -37,10 +37,8 @@ class RealPodTemplate(PodTemplate):
     def _program(self) -> list[str]:
         shared, journal = self.layout.shared(self.name), self.layout.journal
         facts = {"service": self.name, "node": "$(POD_NAME)", "shared": shared, "journal": journal}
-        return [
-            str(_find_java()), *jars.FRUGAL, FOR_FEIGN, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
-            "-cp", f"{self._package}/classes:{self._package}/lib/*", "lab.node.RealNode", "server", f"{CONF}/{INSTALL}",
-        ]  # fmt: skip
+        class_path = f"{self._package}/classes:{self._package}/lib/*"
+        return [str(_find_java()), *list_java_arguments(facts, class_path, f"{CONF}/{INSTALL}")]
 
 
 class RealWorkload(Workload):
