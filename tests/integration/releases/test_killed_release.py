@@ -101,12 +101,16 @@ def test_resume_and_abort_finish_its_migration_in_a_database_that_audits_every_t
 
 
 @pytest.mark.long("cassandra")
-@pytest.mark.parametrize("release", [COMMITS["1.0.0"], COMMITS["1.1.0"]], ids=["1.0.0", "1.1.0"], indirect=True)
+@pytest.mark.parametrize(
+    ("release", "version"),
+    [pytest.param(COMMITS[version], version, id=version) for version in ("1.0.0", "1.1.0")],
+    indirect=["release"],
+)
 @pytest.mark.parametrize(
     ("there", "back"),
     [(None, None), ("begin-invalidate", "begin-reverse_restore"), ("end-invalidate", "end-reverse_restore")],
 )
-def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_path, release, there, back):
+def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_path, release, version, there, back):
     def play(playbook):
         run = services.play(playbook)
         assert run.ok, run.tail
@@ -118,7 +122,7 @@ def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_
                 kill_at(services, playbook, moment)
             else:
                 play(playbook)
-                assert services.report()[0]["by"]["collection"] in COMMITS
+                assert services.report()[0]["by"]["collection"] == version
 
     cassandra_here.require()
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,), rate=2) as services:
