@@ -121,6 +121,7 @@ def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_el
 _FROM_THE_START = [option for option in OPTIONS if option != ACCEPTS_FAILOVER]
 
 
+@pytest.mark.long("draws")
 @pytest.mark.parametrize("option", _FROM_THE_START)
 def test_the_known_histories_end_well_with_each_option(option):
     findings = [replay(case.history._replace(options=(option,)), MIGRATED) for case in CASES.values()]
