@@ -120,6 +120,7 @@ SAID = {
     "0.6.0": ["runs: True, guarded is known: True, hook faults: 0, on record: embedded"],
     "1.0.0": ["obstacles: 0, wrong password: True, unreached: 0, active"],
     "1.1.0": ["answered: True, gaps: 0, fenced: False, in order: True"],
+    "1.2.0": ["store: postgres, resolved: True"],
 }
 """What the modules and hooks of each version's site.yml tell."""
 
