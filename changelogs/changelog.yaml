@@ -1348,16 +1348,16 @@ releases:
       - plan - the trial of a login only warns if the service connects with a setting
         that the trial does not reproduce. A session at a standby no longer hides
         that the primary rejects the login.
-      - resume - a rehearsal that had found a second timestamp service behind its
-        fence could not be finished.
       - resume - a node that had missed a migration with a fence was started with
         the disabled login, again and again. The plan now names that login.
+      - resume - a rehearsal that had found a second timestamp service behind its
+        fence could not be finished.
       - resume - a rollback failed again and again at a node that was to stay held,
         if its file had changed since an earlier run had prepared a new one.
-      - resume, abort - the plan says so if the run needs the waiver of the unfinished
-        one again.
       - resume, abort - on Cassandra, a running node with a full disk was taken for
         an unknown client.
+      - resume, abort - the plan says so if the run needs the waiver of the unfinished
+        one again.
       - resume, status - they fail, with the cause, for a stopped embedded service
         whose timestamp table was emptied.
       - reverse - its refusals about the fence lead on, also if the old login was
@@ -1477,3 +1477,258 @@ releases:
     fragments:
     - 1.1.0.yml
     release_date: '2027-01-04'
+  1.2.0:
+    changes:
+      breaking_changes:
+      - A TimeLock server that an earlier version set up writes up to 500 MB of logs
+        a day. The playbook ``timelock_servers`` prints the setting that rotates them.
+        A new server gets it from the start.
+      - A ``timelock_highest_issued`` that is more than 10^14 above every number that
+        the run has read is refused with ``jump-too-large``. To use it all the same,
+        give a reason in ``timelock_accept_jump``.
+      - A database that was restored or moved since the last run is refused with ``bound-below-record``
+        while no node serves on it. Run the repair that the status prints. If nothing
+        was lost, give that reason in ``timelock_accept_identity``.
+      - A namespace counts as the service's only on better evidence than the nodes'
+        files or a copied record. Set ``timelock_adopt_namespace`` for a service that
+        was migrated by hand, has no record and is down. You may also need it if the
+        database has moved and all nodes were rebuilt.
+      - If a run needed ``timelock_accept_unproven`` for ``inventory-node-missing``,
+        and was killed before it held a node, give that option to the next run too.
+      - If the timestamp table has a trigger, rule or check, the service's role may
+        need ``TEMPORARY`` on the database. That is PostgreSQL's default. The plan
+        prints the grant if it is missing.
+      - The values ``y`` and ``t`` now mean true in every boolean variable. Some,
+        such as ``timelock_lost`` and ``timelock_reverse_opens_store``, took them
+        for false.
+      bugfixes:
+      - A failure names its step by the title that the run has shown, and the nodes
+        that do not serve. A failed task without a message is explained by the rest
+        of its result.
+      - A printed command no longer names a hook or clean-up file that this controller
+        lacks. The status names the file (``hook-missing``), and says which option
+        to add.
+      - A schema whose name has a percent sign works on PostgreSQL, and so does a
+        data centre whose name has a quote on Cassandra.
+      - A site's own triggers on the handover record, such as an audit, work again
+        as with 1.0.0. With 1.1.0, runs failed or were refused. The plan refuses an
+        event trigger that would run a service's code as an administrator.
+      - Cassandra - with a partitioner that hashes its keys, an outage scans the table
+        ``_punch`` once, for about 3 seconds at most. The scans could add 20 seconds.
+        A scan that ends at its time limit no longer counts as evidence.
+      - Kubernetes - a start of an earlier run that was still at work could scale
+        a held workload up. No timestamp went back, since the later run stopped those
+        pods.
+      - PostgreSQL - a fence no longer asks that the new login own tables that the
+        old one does not own.
+      - PostgreSQL - a session whose address is hidden from the run's login no longer
+        ends the plan with ``internal-error``. In version 10, the workers of a node's
+        parallel query no longer count as unknown clients.
+      - The report shows the notes that hold at the end of the run, which the JSON
+        has in ``notes`` of ``end``. Its heading no longer counts a failed service
+        as migrated, and its "Took" is the time from "Began" to "Ended".
+      - The time of a plan, a status or a patch grows in proportion to its input,
+        and no longer with the square of it.
+      - With ansible-core 2.19.0 to 2.19.3, the playbooks that change services ask
+        for 2.19.4. They ended with "Unexpected Exception".
+      - '``docs/refusals.md`` has its own remedy for each cause of a code. For three
+        codes it gave opposite advice.'
+      - migrate - a plan file of 1.0.0 was refused as stale if the service had a template
+        and a value of several lines.
+      - migrate, resume - a ``timelock_adopt_namespace`` that is a template, or is
+        set by the play, counts for all nodes.
+      - migrate, resume, status - embedded nodes that are too few to elect a leader
+        get ``inventory-node-missing``, with the steps that help.
+      - migrate, reverse - ``git apply`` failed for a patch whose change stood next
+        to an ordinary value, such as a timeout.
+      - plan - a diff no longer masks booleans, timeouts, hosts, paths and other values
+        that are no secrets.
+      - plan - it no longer refuses nodes whose boolean variables differ only in spelling,
+        such as ``yes`` and ``true``.
+      - plan - it refuses, before the stop, four things that made a run fail later.
+        These are a Java option that would undo the edit, a ``timelock_cleanup_tasks``
+        that cannot be loaded, a keyspace with several data centres on which the client
+        would not start, and a new server list for which the run could not make the
+        handover record.
+      - plan - the checks of a start fit an old JDBC driver, which lacks ``targetServerType=primary``
+        or SCRAM.
+      - plan, rehearse - the expected run includes ``timelock_steady_seconds``, and
+        a rehearsal prints the outage that later plans expect.
+      - resume, server_list - a wrong port in ``atlasdb_service_ports`` made the run
+        stop all nodes of a healthy service together. So did nodes that came up between
+        the plan and their turn, also in a rehearsal.
+      - resume, server_list - they no longer start nodes on a TimeLock that is below
+        the bound which a rollback has set, after the service's tables and files were
+        restored from before that rollback.
+      - reverse - the advice for a node that was added or rebuilt on TimeLock led
+        back to the same screen. ``reverse-multi-node`` now names the nodes that must
+        leave.
+      - reverse, rename_namespace - a run that is refused for a lost host prints its
+        own command again, and not ``resume``.
+      - status - ``LAST RUN`` shows how a repair, a start or a change of the server
+        list has ended. ``UP`` no longer counts a suspended node.
+      - status - a migrated store without a record passed as sound, although the nodes
+        had seen a later rollback.
+      - status - it raised false alarms for a node that waits on a closed store, and
+        for a node that reaches TimeLock at other addresses than the controller.
+      - status, plan - no message offers a start or restart by hand that the gate
+        would refuse, or says to keep embedded files that would repeat timestamps.
+        On a store that was restored under a node, such a restart repeated timestamps.
+      - timelock_servers - with ``timelock_server_manager=sls``, a host's ``JAVA_11_HOME``
+        no longer replaces the Java that the role has tested.
+      known_issues:
+      - After several faults in one run, a printed command can be refused, or leave
+        a node down until a lost host is back. ``docs/maintainers/simulator.md`` says
+        how often the simulator finds that.
+      - Version 1.0.0 cannot end a run on a store that a rehearsal has closed. Do
+        not go back to it.
+      minor_changes:
+      - A patch is a plain unified diff. Apply it with ``git apply``, which also notices
+        a copy that has changed.
+      - The action group ``atlasdb.timelock.node`` lets ``module_defaults`` set ``path``,
+        ``service`` and ``service_name`` once for ``client_config``, ``client_config_info``,
+        ``node_offline`` and ``node_online``.
+      - The handover record has new fields that say what a run has left in the store.
+        Earlier versions still read it.
+      - The manual is arranged by its readers' tasks. ``docs/first-migration.md``
+        shows the whole output of each command, and ``docs/approval.md`` is for whoever
+        approves a migration. Screens and reports name its pages by their path.
+      - With Ansible's default callback, and those derived from it such as AWX's,
+        a wait of more than 5 s says whom the run waits for, and for how long at most.
+        The ``ok`` lines of the collection's own tasks are hidden, unless you add
+        ``-v`` or set ``display_ok_hosts``.
+      - kvs_login_info, node_info - a session says whether the server has asked for
+        SCRAM, and ``atlasdb_version`` has the version of PostgreSQL's JDBC driver.
+      - migrate - the title of step 5 says that it is the point of no return. With
+        ``--check``, the last line names the nodes that would stay down, and ``fleet_plan``
+        returns them as ``nodes_staying_down``.
+      - migrate, rehearse, reverse - the gate too compares the leader block with the
+        inventory, and refuses to give up a rollback that may have sent its reactivation
+        of the bound. Only the plan did so.
+      - node_info - the option ``timelock_endpoints`` returns ``timelock_addresses``,
+        as the service resolves them.
+      - plan - it lists what it could not check and what would settle it, once for
+        the whole fleet. The JSON has that list in the new key ``unchecked``.
+      - plan - it prints the command of a rehearsal first, if the service was never
+        rehearsed.
+      - plan - on Cassandra it asks for rights on the keyspace ``atlasdb_timelock``
+        alone, and no longer for ``CREATE ON ALL KEYSPACES``.
+      - status - a row fits 120 columns, and each command stands below the table on
+        a line of its own. The JSON has the same keys and values as before.
+      - status, plan - a note says so if the store is open, although the last run
+        left it closed.
+      release_summary: 'Some advice of version 1.1.0 was wrong. Following it could
+        make timestamps go back, give two installations one
+
+        namespace, stall AtlasDB''s sweep, run a program on the controller, or make
+        a service a superuser. Its plan could also
+
+        hide a change. Each entry of the first section says how to tell, and what
+        to do; ``docs/upgrades.md`` has the details.
+
+        Check every service that an earlier version has run on, because a clean ``status``
+        does not rule these cases out.
+
+
+        "Timestamps went back" is the procedure in ``docs/wrong-state.md``.
+
+
+        Playbooks, variables, modules and JSON of earlier versions keep working, and
+        this version finishes the runs that they
+
+        began.
+
+        '
+      security_fixes:
+      - 1.1.0 could hide a change that ``atlasdb_config_template`` made. The plan's
+        diff lacked a changed line if its old and its new value also stood elsewhere
+        in the file, as ``true`` and ``false`` do. To tell, read the migration's patch,
+        which has every changed line. If you did not want a change, correct the template
+        and the nodes' files. A diff now has every changed line.
+      - 1.1.0 could let a copy of a database share the original's namespace, and so
+        its timestamps and locks. The repair ``raise`` recorded the namespace as the
+        copy's own, and the copy's migration was then no longer refused. To tell,
+        check whether the files of a repaired copy name the original's TimeLock and
+        namespace. If so, roll the copy back if it is migrated, and give it a namespace
+        of its own. No run now gives a copy the namespace of a copied record.
+      - 1.1.0 could make a service a superuser of PostgreSQL. If ``postgres`` owned
+        the tables, as after ``pg_restore --no-owner``, it advised ``GRANT postgres
+        TO orders``, and the like for a fence's new login. To tell, list the memberships
+        with ``\du`` in ``psql``, or ``\drg`` since version 16. Give the service its
+        own tables, and revoke the grant. The plan now prints the least statements
+        that supply a missing right.
+      - 1.1.0 could make timestamps go back after a rename. Its manual said that a
+        node with the old namespace is mostly turned away, but such a node serves.
+        Its status said to make the nodes' files agree, and not which namespace is
+        right. To tell, look in the nodes' logs and your deployments for a start with
+        the old file since the rename. If you find one, follow "Timestamps went back".
+        The plan and the last screen of a rename now say how to rule that out.
+      - 1.1.0 could make timestamps go back after a restore of an embedded service's
+        tables, as by ``pg_restore --clean``. The status found no fault, and printed
+        the command that starts a node. To tell, find out whether a node was started
+        after such a restore, and before the repair ``raise``. If so, follow "Timestamps
+        went back". The status now fails with ``bound-below-record``, and prints that
+        repair.
+      - 1.1.0 could make timestamps go back during the repair ``raise``. A held node's
+        file had a checklist for releasing the node by hand, and every line of it
+        could be true while the bound was still too low. To tell, find out whether
+        somebody put a node's file back after a ``raise`` that failed or was killed.
+        If so, follow "Timestamps went back". The held file of a repair now offers
+        no release.
+      - 1.1.0 could make timestamps go back if a migrated service's database and TimeLock
+        were both restored from before its last run. The status asked for the repair
+        ``invalidate``, but ``resume`` and ``reverse`` started the nodes without it.
+        To tell, look in your reports for the first run after the restore. If it was
+        not that repair and started nodes, follow "Timestamps went back". Such a run
+        is now refused with ``bound-below-record``.
+      - 1.1.0 could make timestamps go back if a rollback with ``timelock_lost`` failed
+        while it stopped the nodes. It started them again on TimeLock. To tell, look
+        in your reports for such a rollback. If TimeLock ran without its data while
+        those nodes were up, follow "Timestamps went back". The nodes now stay held.
+      - 1.1.0 could make timestamps go back if it refused the repair ``raise`` or
+        ``fast-forward`` after a restore. The last screen then said to start the nodes,
+        or to run ``resume``. To tell, look in your reports for a refused repair.
+        If a node was started before a later repair succeeded, follow "Timestamps
+        went back". The screen now prints the repair again, with what it lacks.
+      - 1.1.0 could make timestamps go back in a rollback, if a node had been added
+        since the migration. Its advice could give that node a leader block with which
+        it became a second leader. To tell, check that every node's file lists all
+        nodes under ``leaders``, and has its own ``localServer``. If not, follow "Several
+        elections" in ``docs/leader-blocks.md``. The advice now names the node's place
+        in the election, or says how it leaves the service.
+      - 1.1.0 could make timestamps go back through the repair ``invalidate``. It
+        took an embedded process for a client of TimeLock if the node had its new
+        file, and a connection to any host on TimeLock's port number, such as 443.
+        To tell, check in each node's log that it was restarted with the new file
+        before that repair. If a node went on serving embedded beside one on TimeLock,
+        follow "Timestamps went back". The connection must now lead to an address
+        of TimeLock.
+      - 1.1.0 could run a program on the controller through its advice to add ``-e
+        timelock_take_over_run=RUN``. The service's database login can write that
+        name, and your shell or Ansible ran the code in it. To tell, search your shell
+        history and CI logs for that option with ``$``, a backtick, ``;`` or ``{{``
+        in its value. If you find one, treat the controller's account and its secrets
+        as exposed. A printed command now passes every value as text.
+      - 1.1.0 could stall AtlasDB's targeted sweep for days. Its manual said of ``timelock_highest_issued``
+        that only too low a number does harm, but the sweep steps through every skipped
+        timestamp. To tell, compare the numbers in the status with those from before
+        you set that variable. Never lower them. Let the sweep finish, and avoid restarting
+        the service meanwhile. The plan now says what a jump of more than 10^12 costs,
+        and refuses one of more than 10^14.
+      - 1.1.0 ran a service's trigger, rule or check on its timestamp table as the
+        administrator in ``atlasdb_kvs_overrides``. To tell, list those of ``_timestamp``.
+        If you do not trust one, change the administrator's password, and review the
+        server's roles and grants. The run now makes such a write as the service's
+        role.
+    fragments:
+    - 1.2.0.yml
+    plugins:
+      filter:
+      - description: For the roles only. Why a task has failed
+        name: failure_reason
+        namespace: null
+      - description: For the roles only. The value of a role variable, in the type
+          that its role declares
+        name: typed
+        namespace: null
+    release_date: '2027-01-05'
