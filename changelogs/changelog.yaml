@@ -1640,23 +1640,6 @@ releases:
 
         '
       security_fixes:
-      - 1.1.0 could hide a change that ``atlasdb_config_template`` made. The plan's
-        diff lacked a changed line if its old and its new value also stood elsewhere
-        in the file, as ``true`` and ``false`` do. To tell, read the migration's patch,
-        which has every changed line. If you did not want a change, correct the template
-        and the nodes' files. A diff now has every changed line.
-      - 1.1.0 could let a copy of a database share the original's namespace, and so
-        its timestamps and locks. The repair ``raise`` recorded the namespace as the
-        copy's own, and the copy's migration was then no longer refused. To tell,
-        check whether the files of a repaired copy name the original's TimeLock and
-        namespace. If so, roll the copy back if it is migrated, and give it a namespace
-        of its own. No run now gives a copy the namespace of a copied record.
-      - 1.1.0 could make a service a superuser of PostgreSQL. If ``postgres`` owned
-        the tables, as after ``pg_restore --no-owner``, it advised ``GRANT postgres
-        TO orders``, and the like for a fence's new login. To tell, list the memberships
-        with ``\du`` in ``psql``, or ``\drg`` since version 16. Give the service its
-        own tables, and revoke the grant. The plan now prints the least statements
-        that supply a missing right.
       - 1.1.0 could make timestamps go back after a rename. Its manual said that a
         node with the old namespace is mostly turned away, but such a node serves.
         Its status said to make the nodes' files agree, and not which namespace is
@@ -1703,23 +1686,41 @@ releases:
         before that repair. If a node went on serving embedded beside one on TimeLock,
         follow "Timestamps went back". The connection must now lead to an address
         of TimeLock.
-      - 1.1.0 could run a program on the controller through its advice to add ``-e
-        timelock_take_over_run=RUN``. The service's database login can write that
-        name, and your shell or Ansible ran the code in it. To tell, search your shell
-        history and CI logs for that option with ``$``, a backtick, ``;`` or ``{{``
-        in its value. If you find one, treat the controller's account and its secrets
-        as exposed. A printed command now passes every value as text.
-      - 1.1.0 could stall AtlasDB's targeted sweep for days. Its manual said of ``timelock_highest_issued``
-        that only too low a number does harm, but the sweep steps through every skipped
-        timestamp. To tell, compare the numbers in the status with those from before
-        you set that variable. Never lower them. Let the sweep finish, and avoid restarting
-        the service meanwhile. The plan now says what a jump of more than 10^12 costs,
-        and refuses one of more than 10^14.
-      - 1.1.0 ran a service's trigger, rule or check on its timestamp table as the
-        administrator in ``atlasdb_kvs_overrides``. To tell, list those of ``_timestamp``.
-        If you do not trust one, change the administrator's password, and review the
-        server's roles and grants. The run now makes such a write as the service's
-        role.
+      - A repair by 1.1.0 could let a copy of a database share the original's namespace,
+        and so its timestamps and locks. The repair ``raise`` recorded the namespace
+        as the copy's own, and the copy's migration was then no longer refused. To
+        tell, check whether the files of a repaired copy name the original's TimeLock
+        and namespace. If so, roll the copy back if it is migrated, and give it a
+        namespace of its own. No run now gives a copy the namespace of a copied record.
+      - The advice of 1.1.0 could make a service a superuser of PostgreSQL. If ``postgres``
+        owned the tables, as after ``pg_restore --no-owner``, it advised ``GRANT postgres
+        TO orders``, and the like for a fence's new login. To tell, list the memberships
+        with ``\du`` in ``psql``, or ``\drg`` since version 16. Give the service its
+        own tables, and revoke the grant. The plan now prints the least statements
+        that supply a missing right.
+      - The advice of 1.1.0 to add ``-e timelock_take_over_run=RUN`` could run a program
+        on the controller. The service's database login can write that name, and your
+        shell or Ansible ran the code in it. To tell, search your shell history and
+        CI logs for that option with ``$``, a backtick, ``;`` or ``{{`` in its value.
+        If you find one, treat the controller's account and its secrets as exposed.
+        A printed command now passes every value as text.
+      - The manual of 1.1.0 could lead you to stall AtlasDB's targeted sweep for days.
+        It said of ``timelock_highest_issued`` that only too low a number does harm,
+        but the sweep steps through every skipped timestamp. To tell, compare the
+        numbers in the status with those from before you set that variable. Never
+        lower them. Let the sweep finish, and avoid restarting the service meanwhile.
+        The plan now says what a jump of more than 10^12 costs, and refuses one of
+        more than 10^14.
+      - The plan of 1.1.0 could hide a change that ``atlasdb_config_template`` made.
+        Its diff lacked a changed line if its old and its new value also stood elsewhere
+        in the file, as ``true`` and ``false`` do. To tell, read the migration's patch,
+        which has every changed line. If you did not want a change, correct the template
+        and the nodes' files. A diff now has every changed line.
+      - Version 1.1.0 ran a service's trigger, rule or check on its timestamp table
+        as the administrator in ``atlasdb_kvs_overrides``. To tell, list those of
+        ``_timestamp``. If you do not trust one, change the administrator's password,
+        and review the server's roles and grants. The run now makes such a write as
+        the service's role.
     fragments:
     - 1.2.0.yml
     plugins:
