@@ -57,7 +57,7 @@ def find_punches_of_waiting_nodes(service: ServiceFacts, history: PunchHistory, 
     slow = _find_slow_series(punches, service.replica_count)
     found = _find_of_ended_processes(service, history, punches, slow)
     if waiting := list_waiting_nodes(service):
-        since = min(_list_clocks(history)) - 1000 * max(node.up_for or 0.0 for node in waiting)
+        since = min(_list_clocks(history)) - max(_measure_process_age_ms(node, history) for node in waiting)
         found += _find_of_waiting_processes(service, punches, slow, since)
 
     fresh = [service.timelock.get_fresh_timestamp(namespace) or 0 for namespace in listed]
@@ -101,6 +101,16 @@ def shows_use(punches: Punches, replicas: int) -> bool:
 def _is_fast(earlier: PunchedTimestamp, later: PunchedTimestamp, replicas: int) -> bool:
     minutes = max(1.0, (later["at"] - earlier["at"]) / _MINUTE_MS)
     return later["timestamp"] - earlier["timestamp"] > (replicas + _TAKEN_BY_PLANS) * minutes
+
+
+def _measure_process_age_ms(node: Node, history: PunchHistory) -> float:
+    """Return how old the node's process was when the ``history`` was read, which is later than the node was.
+
+    The delay is limited, because the store may be read on another machine, whose clock is ahead.
+    """
+    taken = node.facts.get("taken")
+    delay = history["now"] - 1000 * taken["wall"] if taken else 0.0
+    return 1000 * (node.up_for or 0.0) + min(max(delay, 0.0), _LAG_MS)
 
 
 def _list_clocks(history: PunchHistory) -> list[int]:

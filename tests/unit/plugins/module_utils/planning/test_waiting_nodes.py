@@ -161,6 +161,25 @@ def test_a_waiting_node_beside_busy_ones_is_named_wherever_timelock_has_gone_on(
 
 
 @pytest.mark.parametrize(
+    ("seconds_since_read", "seconds_since_punch", "alarms"),
+    [(20, 24, False), (20, 30, True), (3600, 100, True)],
+    ids=["its first punch", "a punch from before its start", "the clock of another machine"],
+)
+def test_a_waiting_node_that_was_read_before_the_store_has_the_punches_since_its_start(
+    seconds_since_read, seconds_since_punch, alarms
+):
+    nodes = unchecked("leader", "leader", "timelock", switched={"how": "put back"})
+    look = nodes[2]["look"]
+    look["taken"] = {"wall": fleets.CLOCK - seconds_since_read}
+    look["probe"]["process"]["started_at"] = look["probe"]["clock"] - 5
+    table = punched((30, 0, [BOUND + 22]), (0, seconds_since_punch, [1_000_003]))
+
+    now, _screen = status(nodes, closed(record=CLOSED_BY_REHEARSAL), table)
+
+    assert (WENT_BACK in now["codes"]) == alarms
+
+
+@pytest.mark.parametrize(
     ("counter", "alarm"), [(COUNTERS[0], WENT_BACK), (COUNTERS[1], WENT_BACK), (COUNTERS[3], "bound-contradicted")]
 )
 def test_a_node_that_takes_many_timestamps_from_timelock_is_not_excused_by_a_closed_store(counter, alarm):
