@@ -1519,6 +1519,9 @@ releases:
       - Kubernetes - a start of an earlier run that was still at work could scale
         a held workload up. No timestamp went back, since the later run stopped those
         pods.
+      - Kubernetes - after a run was killed while it started embedded pods, the next
+        run could take those pods for an unknown client (``second-timestamp-service``),
+        and left the service down. It now knows them by their addresses.
       - PostgreSQL - a fence no longer asks that the new login own tables that the
         old one does not own.
       - PostgreSQL - a session whose address is hidden from the run's login no longer

@@ -17,6 +17,7 @@ from ..planning.node_state import NodeState, get_node_states
 from ..planning.nodes import HELD, Node
 from ..planning.procedure import get_procedure
 from ..planning.service_plan import PlanResult, ServicePlan
+from ..planning.sessions.pods import list_pod_addresses
 from ..proofs import age, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Result
@@ -79,21 +80,22 @@ def gather_step_arguments(
 
 
 def gather_readings(settings: RoleSettings, nodes: Sequence[HostVariables]) -> Result:
-    """Return what the gate must know of the ``nodes``: their readings and hosts, and which are confirmed to be down."""
+    """Return what the gate must know of the ``nodes``: their readings, their addresses, and who is confirmed down."""
     by_name = dict(zip(settings["nodes"], nodes))
     named = (node.get("timelock_settings", settings).get("confirmed_down") for node in nodes)
     adopts = settings.get("adopt_namespace", False)
+    read = [_read_node(name, node, adopts) for name, node in by_name.items()]
     return {
-        "readings": {name: _read_node(name, node, adopts) for name, node in by_name.items()},
+        "readings": {node.name: node.reading._asdict() for node in read},
         "hosts": {name: node.get("ansible_host", name) for name, node in by_name.items()},
+        "pod_addresses": {node.name: [one for pod in list_pod_addresses(node) for one in pod] for node in read},
         "confirmed_down": sorted({name for given in named for name in parse_node_names(given)}),
     }
 
 
-def _read_node(name: str, variables: HostVariables, adopts: bool) -> Result:
+def _read_node(name: str, variables: HostVariables, adopts: bool) -> Node:
     host = "localhost" if is_local_connection(variables) else str(variables.get("ansible_host", name))
-    node = Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host, "adopt_namespace": adopts})
-    return node.reading._asdict()
+    return Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host, "adopt_namespace": adopts})
 
 
 def _gather_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -> dict[str, list[Result]]:

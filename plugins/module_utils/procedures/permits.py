@@ -147,6 +147,13 @@ def look_for_second_service(caller: Caller, inputs: StepInput, store: Result) ->
     sources = foresee_sources(inputs, reading, seen)
     if not has_unexplained_block(sources, reading, seen.nodes):
         return seen
-    hosts = [inputs.hosts[name] for name in list_nodes_that_may_run(sources, seen.nodes) if name in inputs.hosts]
-    own: Sequence[str] = [address for host in hosts for address in get_current_route().resolve_host(host)]
+    own = _list_addresses(inputs, list_nodes_that_may_run(sources, seen.nodes))
     return seen._replace(sessions=_build_sessions_reading(inputs, read_store_sessions(caller, inputs, False), own))
+
+
+def _list_addresses(inputs: StepInput, nodes: Sequence[str]) -> list[str]:
+    """Return the addresses of the hosts and pods of the ``nodes``. A pod that is newer than the plan is a stranger."""
+    hosts = [inputs.hosts[name] for name in nodes if name in inputs.hosts]
+    of_hosts = [address for host in hosts for address in get_current_route().resolve_host(host)]
+    of_pods = [address for name in nodes for address in inputs.pod_addresses.get(name, ())]
+    return [*of_hosts, *of_pods]

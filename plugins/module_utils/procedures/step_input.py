@@ -174,6 +174,8 @@ class StepInput(CoordinatorResults, NodeResults):
     readings: Mapping[str, Result]
     """What the probes have read of each node before the lock, as a readings.NodeReading."""
     hosts: Mapping[str, str]
+    pod_addresses: Mapping[str, Sequence[str]]
+    """The addresses that each workload's pods had before the lock; none for a host."""
     confirmed_down: Sequence[str]
 
     @classmethod
@@ -183,7 +185,7 @@ class StepInput(CoordinatorResults, NodeResults):
             name: result_class.from_registered(arguments.get(name)) for name, result_class in RESULT_CLASSES.items()
         }
         results.update((key, arguments.get(key) or []) for key in (*NODE_RESULT_NAMES, "host_looks", "confirmed_down"))
-        results.update((key, arguments.get(key) or {}) for key in ("readings", "hosts"))
+        results.update((key, arguments.get(key) or {}) for key in ("readings", "hosts", "pod_addresses"))
         return cls(context=ServiceContext.from_dict(arguments["context"]), turn=arguments.get("turn") or 0, **results)
 
     @property
