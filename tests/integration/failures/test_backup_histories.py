@@ -242,6 +242,19 @@ def test_the_judge_excuses_only_a_restore_that_leaves_no_sign(before, later, par
     assert bool(simulation.counts["unseen restores"]) == is_excused
 
 
+def test_the_judge_compares_the_punches_with_the_nodes_namespace_if_the_record_names_none():
+    simulation = after(MIGRATE, RENAME)
+    world = simulation.world
+    backup = back_up(world)
+    restore(simulation, {TABLES_ALONE: backup})
+    follow_status(simulation)
+    assert "namespace" not in world.record.document
+
+    restore(simulation, {TABLES: backup, TIMELOCK: backup})
+
+    assert simulation.counts["unseen restores"] == 1
+
+
 @pytest.mark.parametrize(
     "name",
     [

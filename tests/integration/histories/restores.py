@@ -82,7 +82,8 @@ def get_counter(world: World) -> int:
     """Return the counter of the source that the store names: its own bound, or that of the service's namespace."""
     if world.store != INVALIDATED:
         return world.bound
-    namespace = world.namespace if world.record else world.last_namespace
+    is_on_record = world.record and "namespace" in world.record.document
+    namespace = world.namespace if is_on_record else world.last_namespace
     return world.namespaces.get(namespace, 0)
 
 
