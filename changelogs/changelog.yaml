@@ -1522,6 +1522,9 @@ releases:
       - Kubernetes - after a run was killed while it started embedded pods, the next
         run could take those pods for an unknown client (``second-timestamp-service``),
         and left the service down. It now knows them by their addresses.
+      - PostgreSQL - a client on a pooler's own host could be missed, if one of the
+        pooler's sessions in the database happened to have the same source address
+        and port.
       - PostgreSQL - a fence no longer asks that the new login own tables that the
         old one does not own.
       - PostgreSQL - a session whose address is hidden from the run's login no longer

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import ipaddress
+from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple, TypedDict
 
@@ -154,12 +155,24 @@ def resolve_pooled_clients(
         if not any(entry.items() <= session.items() for entry in pooler["idle"])
         and not any(host.owns_session(session, server) for host in hosts)
     ]
-    # One pooler may be the client of the next.
-    onward = {split(end) for host in hosts for process in host.pooler_processes for end in process["onward"]}
-    pooled = [
-        client for host in hosts for client in host.client_sessions if (client["address"], client["port"]) not in onward
-    ]
+    relayed = _find_relaying_endpoints(hosts, sessions)
+    clients = [client for host in hosts for client in host.client_sessions]
+    pooled = [client for client in clients if (client["address"], client["port"]) not in relayed]
     return DatabaseClients(direct + pooled, hosts, unseen)
+
+
+def _find_relaying_endpoints(
+    hosts: Sequence[PoolerHost], sessions: Sequence[StoreSession]
+) -> set[tuple[str, int | None]]:
+    """Return the source address and port of each connection by which one pooler may be the client of the next.
+
+    Linux gives one source port to connections with different destinations. So a pooler's session in the database may
+    have the very address and port of a client on the pooler's host, and must not hide that client.
+    """
+    processes = [process for host in hosts for process in host.pooler_processes]
+    onward: Counter[tuple[str, int | None]] = Counter(split(end) for process in processes for end in process["onward"])
+    to_database = Counter((session["address"], session["port"]) for session in sessions)
+    return set(onward - to_database)
 
 
 def is_session_opened_by(

@@ -177,6 +177,17 @@ def test_clients_are_found_at_both_of_a_proxy_and_the_pooler_behind_it():
     assert codes(plan(nodes("10.0.4.1:5000"), IDLE, proxy)) == ["probe-blind"]
 
 
+def test_a_client_on_the_poolers_host_is_found_although_a_session_of_the_pooler_has_its_source_port():
+    bouncer = host([*CLIENTS, "10.0.5.1:41000"], ["10.0.5.1:41000"])
+    assert in_the_way(plan(nodes(), IDLE, bouncer)) == ["10.0.5.1:41000"]
+
+
+def test_a_proxy_is_no_client_although_a_session_of_the_pooler_behind_it_has_its_source_port():
+    relayed = [f"10.0.5.1:{port}" for port in (41000, 41002, 41004)]
+    proxy = host(CLIENTS, relayed, "10.0.5.1:5000", "proxy-1", "haproxy")
+    assert in_the_way(plan(nodes("10.0.5.1:5000"), IDLE, proxy, host(relayed, ["10.0.5.1:41000"]))) == []
+
+
 def test_a_pooler_on_the_databases_own_host_may_use_the_local_socket():
     local = [{**IDLE[0], "address": "", "port": -1}]
     assert in_the_way(plan(nodes("10.0.9.9:6432"), local, host(CLIENTS, [], "10.0.9.9:6432"))) == []
