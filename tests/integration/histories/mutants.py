@@ -64,7 +64,11 @@ PLANTED = {
     "a record is trusted after a failover": (
         Edit("gate/reconcile.py", 'entry.get("timeline") != store.identity.get("timeline")'),
     ),
-    "nodes start on a fallen bound": (Edit(_STARTS, "not covers(store.number, highest)"),),
+    "nodes start on a fallen bound": (
+        Edit(_STARTS, "not covers(store.number, highest)"),
+        # The gate has a second check for a fallen bound, and either one prevents the start.
+        Edit("gate/restores.py", "covers(store.number, recorded)", "True"),
+    ),
     "an old process is judged by its new file": (Edit("gate/reconcile.py", "node.may_use_former_file"),),
 }
 """Bugs that a hostile search must find, by any of its oracles."""
