@@ -17,7 +17,7 @@ from ..planning.node_state import NodeState, get_node_states
 from ..planning.nodes import HELD, Node
 from ..planning.procedure import get_procedure
 from ..planning.service_plan import PlanResult, ServicePlan
-from ..planning.sessions.pods import list_pod_addresses
+from ..planning.sessions.pods import get_all_pod_addresses
 from ..proofs import age, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Result
@@ -88,7 +88,7 @@ def gather_readings(settings: RoleSettings, nodes: Sequence[HostVariables]) -> R
     return {
         "readings": {node.name: node.reading._asdict() for node in read},
         "hosts": {name: node.get("ansible_host", name) for name, node in by_name.items()},
-        "pod_addresses": {node.name: [one for pod in list_pod_addresses(node) for one in pod] for node in read},
+        "pod_addresses": {node.name: sorted(get_all_pod_addresses(node)) for node in read},
         "confirmed_down": sorted({name for given in named for name in parse_node_names(given)}),
     }
 

@@ -17,7 +17,7 @@ from ...stores.clients.sessions import NODES, list_gaps, strangers
 from ...stores.session_names import StoreSession, describe_sessions
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
-from ..sessions.pods import list_pod_addresses
+from ..sessions.pods import get_all_pod_addresses
 from ..sessions.route import get_endpoint, get_local_endpoints
 from ..sessions.visibility import list_unrelated_client_addresses
 from ..store_snapshot import will_fence_old_login
@@ -33,7 +33,7 @@ def describe_strangers(sessions: Sequence[StoreSession], own_addresses: Sequence
 def _list_foreign_sessions(service: ServiceFacts) -> list[StoreSession]:
     store, request, may_run = service.store, service.request, list_nodes_that_may_run(service.sources, service.readings)
     of_hosts = [one for name, host in request.hosts.items() if name in may_run for one in request.resolve(host)]
-    of_pods = [one for node in service.nodes if node.name in may_run for pod in list_pod_addresses(node) for one in pod]
+    of_pods = get_all_pod_addresses(*(node for node in service.nodes if node.name in may_run))
     own = AddressSet([*of_hosts, *of_pods])
     others = strangers(store["sessions"], AddressSet(list_unrelated_client_addresses(service)), store["view"])
     foreign = [session for session in others if session["address"] not in own]

@@ -51,6 +51,11 @@ def list_pod_addresses(node: Node) -> list[set[str]]:
     return [set(map(spelled, addresses)) for addresses in node.workload.get("addresses", [])]
 
 
+def get_all_pod_addresses(*nodes: Node) -> set[str]:
+    """Return the IP addresses of all running pods of the ``nodes``, whichever pod has them."""
+    return {address for node in nodes for addresses in list_pod_addresses(node) for address in addresses}
+
+
 def has_session_per_pod(node: Node, sessions: Sequence[StoreSession]) -> bool:
     """Return whether each pod of the workload has one of the ``sessions``, from an address of its own."""
     pods, shown = list_pod_addresses(node), {session["address"] for session in sessions}
@@ -65,7 +70,7 @@ def _find_pod_sessions(node: Node, store: StoreSnapshot) -> list[StoreSession]:
     pods = list_pod_addresses(node)
     sessions = [session for session in store["sessions"] if session["address"] and session["port"] is not None]
     if not pods or has_session_per_pod(node, sessions):
-        of_pods = {address for addresses in pods for address in addresses}
+        of_pods = get_all_pod_addresses(node)
         return [session for session in sessions if session["address"] in of_pods]
     named: list[StoreSession] = list(select_sessions_matching_nodes(sessions, store["view"]["names"]))
     return named if len(named) >= len(pods) and _connects_directly(node, store) else []

@@ -34,7 +34,7 @@ from .foreign_sessions import (
     note_ignored_sessions,
     note_other_sessions,
 )
-from .pods import has_session_per_pod, list_pod_addresses
+from .pods import get_all_pod_addresses, has_session_per_pod
 from .route import ClientEndpoint, find_nodes_not_seen_in_sessions, get_endpoint
 
 _LOCALHOST = ("127.0.0.1", "::1")
@@ -138,7 +138,7 @@ def _get_node_addresses(node: Node) -> set[str]:
     """Return the source addresses of a node's connections, or its inventory addresses if it has no connection."""
     sources = {split(pair["local"])[0] for pair in node.process.sockets} - set(_LOCALHOST)
     if node.workload:
-        return sources.union(*list_pod_addresses(node))
+        return sources | get_all_pod_addresses(node)
     return sources or set(node.addresses) - set(_LOCALHOST)
 
 
@@ -328,7 +328,7 @@ def _map_source_addresses(service: ServiceFacts) -> dict[str, set[str]]:
     endpoints, addresses = _get_store_endpoints(service), {}
     for node in _list_running_nodes(service):
         connected = {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
-        addresses[node.name] = connected if is_postgres(service) else connected.union(*list_pod_addresses(node))
+        addresses[node.name] = connected if is_postgres(service) else connected | get_all_pod_addresses(node)
     return addresses
 
 
