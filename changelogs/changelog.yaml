@@ -1513,6 +1513,8 @@ releases:
       - A site's own triggers on the handover record, such as an audit, work again
         as with 1.0.0. With 1.1.0, runs failed or were refused. The plan refuses an
         event trigger that would run a service's code as an administrator.
+      - Cassandra - the plan of a fence kept asking for a right that was already granted,
+        if the name of the old login or of one of its roles began with a slash.
       - Cassandra - with a partitioner that hashes its keys, an outage scans the table
         ``_punch`` once, for about 3 seconds at most. The scans could add 20 seconds.
         A scan that ends at its time limit no longer counts as evidence.

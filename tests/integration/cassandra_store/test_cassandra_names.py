@@ -60,12 +60,20 @@ def list_missing(kvs: dict, old: str, new: str) -> list[str]:
         return re.split("; (?=GRANT )", refusal.do.partition("run: ")[2].removesuffix("."))
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_the_printed_grants_lead_to_a_fence_and_back_whatever_the_names(cluster, superuser, seed):
+def draw_case(seed: int):
     draw = random.Random(seed)
     # CQL has no escape by which a screen could show an unprintable name.
-    old, new, dba, group = [name for name in draw_names(draw, 40) if name.isprintable()][:4]
+    roles = [name for name in draw_names(draw, 40) if name.isprintable()][:4]
     keyspace = draw.choice(("select", "Table", "2_shops", "_", "token", "A" * 48))
+    return pytest.param(roles, keyspace, id=str(seed))
+
+
+WITH_SLASHES = pytest.param(["/表{}", "/new", "/dba", "//shop/team/"], "select", id="slashes")
+
+
+@pytest.mark.parametrize(("names", "keyspace"), [WITH_SLASHES, *map(draw_case, SEEDS)])
+def test_the_printed_grants_lead_to_a_fence_and_back_whatever_the_names(cluster, superuser, names, keyspace):
+    old, new, dba, group = names
     superuser.execute(f'DROP KEYSPACE IF EXISTS "{keyspace}"')
     superuser.execute("DROP KEYSPACE IF EXISTS atlasdb_timelock")
     superuser.execute(

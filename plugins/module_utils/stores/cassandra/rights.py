@@ -105,7 +105,8 @@ def place(resource: str) -> Resource:
 
 
 def _role(name: str) -> Resource:
-    return Resource(f"ROLE {quoted(name)}", ["<all roles>", f"<role {name}>"])
+    # Cassandra enforces a right on the exact name, but LIST PERMISSIONS shows the name without its leading slashes.
+    return Resource(f"ROLE {quoted(name)}", ["<all roles>", f"<role {name.lstrip('/')}>"])
 
 
 def _lacking(user: str, held: dict, rights: tuple, where: Resource) -> list:
