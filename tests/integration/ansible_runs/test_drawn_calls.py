@@ -18,6 +18,8 @@ __all__ = ["lab"]
 
 IN_CI = Call.draw(5)
 """An import that has tags and hooks, with settings in a file and in options, and a terminal that is closed."""
+ONLY_PLANNED = Call.draw(11)
+"""A team that types the migration that the plan prints. The few drawn calls often have no such team."""
 DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "4")))]
 """The name of each begins with its seed: with that FIRST_SEED it is the first."""
 LONG = pytest.mark.long("draws")
@@ -29,7 +31,7 @@ def staging(lab, tmp_path_factory):
         yield services
 
 
-@pytest.mark.parametrize("call", [IN_CI, *(pytest.param(call, marks=LONG) for call in DRAWN)], ids=str)
+@pytest.mark.parametrize("call", [IN_CI, *(pytest.param(call, marks=LONG) for call in (ONLY_PLANNED, *DRAWN))], ids=str)
 def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, staging, tmp_path, call):
     with fleet(lab, tmp_path / "fleet", 1, rate=5) as production:
         team = Team(tmp_path / "team", call, production, staging)
@@ -40,7 +42,7 @@ def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, s
         if call.moment != PLAN:
             run.wait_at(call.moment)
             run.process.send_signal(signal.Signals[call.signal])
-        command = re.search(r"(?m)^To (continue|migrate), type:\n(.*)", run.wait().output)
+        command = re.search(r"(?m)^(To continue|Then, to migrate), type:\n(.*)", run.wait().output)
         assert command, run.tail
         typed = team.type(command[2])
 
