@@ -96,7 +96,9 @@ def _may_block_be_own(sources: Sources, last: Sources, store: StoreReading, node
     ``sources`` is this run's record. A yes leaves the block in doubt, so a session of another client still blocks the
     start. A no makes it an unknown client's, so the check of the sessions must also have no gap.
     """
-    if not store.unfinished:
+    # The steps say whether a run has finished, and may be wrong. So the record must also show the nodes as released.
+    were_free = second_service.may_nodes_elect(last, nodes={})
+    if were_free and not store.unfinished:
         return True  # Between two runs anybody may start the nodes.
     if not last.own_bound:
         return True  # No live bound is on record, so the last block may be from when the nodes served.
@@ -106,5 +108,4 @@ def _may_block_be_own(sources: Sources, last: Sources, store: StoreReading, node
     # The nodes are held now. But the last run may have died before it could record that. Its record, without today's
     # readings, then has enough unheld nodes for an election, which may have taken a block before they stopped. That is
     # believed unless _punch shows the block in use, or was not read.
-    were_free = second_service.may_nodes_elect(last, nodes={})
     return were_free and not store.may_have_punch_above(last.own_bound)

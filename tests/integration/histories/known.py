@@ -318,6 +318,12 @@ CASES = {
         Edit("gate/changes.py", "if gives_up_rollback and", "if False and"),
         setup=BLIND, is_hostile=True,
     ),
+    "a block is foreign although the run that left the nodes held has called itself finished": _case(
+        [Command(RENAME, sabotage=723183725), ABORT._replace(sabotage=245798167), Event("start_stray"),
+         Command("rehearse.yml -e timelock_rehearse_rolling=true", sabotage=694672047)],
+        Edit("gate/locking.py", "were_free and not store.unfinished", "not store.unfinished"),
+        setup=BLIND, waits=True, is_hostile=True,
+    ),
     "no start is printed for tables that were restored beside the record": _case(
         [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],
         Edit("gate/restores.py", "if not store.is_live or not has_embedded_node:", "if True:"),

@@ -560,6 +560,17 @@ def test_a_block_that_was_taken_between_two_runs_is_the_nodes_own_only_if_they_s
 
 
 @pytest.mark.parametrize(
+    ("recorded", "node", "own_bound"), [(HELD, IS_HELD, BOUND), (HELD, {}, MOVED), (EMBEDDED, IS_HELD, MOVED)]
+)
+def test_a_block_after_a_finished_run_is_foreign_only_if_that_run_left_the_nodes_held_and_they_still_are(
+    recorded, node, own_bound
+):
+    sides = entry(each(recorded), bound=BOUND, own_bound=BOUND)
+    reading = store(ACTIVE, sides, MOVED, witnesses=[BOUND + 1], **{**MIGRATING, "unfinished": False})
+    assert begun(reading, read(**each(node))).own_bound == own_bound
+
+
+@pytest.mark.parametrize(
     ("word", "stays"),
     [({}, True), ({"accept_unproven": "n41 is gone"}, True), ({"accept_unproven": "n4 is gone"}, False),
      ({"confirmed_down": ["n4"]}, False)],
