@@ -11,14 +11,14 @@ import signal
 
 import pytest
 
-from support.fleets.drawn_calls import HOOKS, PLAN, Call, Team
+from support.fleets.drawn_calls import HOOKS, NONE, PLAN, Call, Team
 from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 
 IN_CI = Call.draw(5)
 """An import that has tags and hooks, with settings in a file and in options, and a terminal that is closed."""
-ONLY_PLANNED = Call.draw(11)
+ONLY_PLANNED = Call.draw(11)._replace(moment=PLAN, signal=NONE)
 """A team that types the migration that the plan prints. The few drawn calls often have no such team."""
 DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "4")))]
 """The name of each begins with its seed: with that FIRST_SEED it is the first."""

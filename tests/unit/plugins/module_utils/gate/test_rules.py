@@ -560,9 +560,17 @@ def test_a_block_that_was_taken_between_two_runs_is_the_nodes_own_only_if_they_s
 
 
 @pytest.mark.parametrize(
-    ("recorded", "node", "own_bound"), [(HELD, IS_HELD, BOUND), (HELD, {}, MOVED), (EMBEDDED, IS_HELD, MOVED)]
+    ("recorded", "node", "own_bound"),
+    [
+        (HELD, IS_HELD, BOUND),
+        (HELD, {}, MOVED),
+        (EMBEDDED, IS_HELD, MOVED),
+        (NEW, {"source": NEW, "is_running": True}, BOUND),
+        (NEW, {"source": EMBEDDED}, MOVED),
+    ],
+    ids=["still held", "released by hand", "released by the run", "still on TimeLock", "embedded by hand"],
 )
-def test_a_block_after_a_finished_run_is_foreign_only_if_that_run_left_the_nodes_held_and_they_still_are(
+def test_a_block_after_a_finished_run_is_foreign_only_if_the_nodes_could_not_take_one_then_and_cannot_now(
     recorded, node, own_bound
 ):
     sides = entry(each(recorded), bound=BOUND, own_bound=BOUND)
