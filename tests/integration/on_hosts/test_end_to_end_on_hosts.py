@@ -31,8 +31,11 @@ BECOME = "become-%s-2bfa41"
 KEY_STORE = "key-store-7d10c9"
 CLIENT_STORE = "/etc/atlasdb/client.pem"
 """What a node shows to TimeLock; the simulator does not ask."""
-OF_ATLASDB = "GRANT CREATE ON SCHEMA public TO orders"
-"""What the service itself needs besides, which asks at each start for its tables to be made where they are not."""
+OF_ATLASDB = ("GRANT CREATE ON SCHEMA public TO orders", "GRANT INSERT ON _punch TO orders")
+"""What the service itself needs besides. It asks at each start for its tables to be made, and punches each minute.
+
+Seven minutes without a punch make the plan refuse the service, and a busy machine needs that long for this test.
+"""
 ALL_LIES_THERE = "begin-restart_others"
 """One node has its new configuration, and the others are held with theirs staged."""
 SEARCHED = ("/etc", "/home", "/opt", "/root", "/run", "/srv", "/tmp", "/var")
@@ -77,7 +80,7 @@ def _what_this_machine_shows(secrets: list[str]) -> list[str]:
 
 def _leave_only_listed_rights(fleet: HostFleet) -> None:
     with fleet.lab.postgres.connect("orders") as session:
-        for statement in (*taken_away("orders"), *STATEMENTS, OF_ATLASDB):
+        for statement in (*taken_away("orders"), *STATEMENTS, *OF_ATLASDB):
             session.execute(statement)
 
 
