@@ -14,8 +14,7 @@ import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.logs import add_log_limits
 
-from lab import dropwizard, maven, ports
-from lab.cassandra.distribution import java
+from lab import dropwizard, java, maven, ports
 from support.fleets.fleet import wait_for
 
 VERSION = "2.1.2"
@@ -31,7 +30,7 @@ def find_jars():
 @pytest.mark.long("lab")
 def test_the_logs_are_rotated_into_a_fixed_number_of_files_and_nothing_goes_to_standard_output(tmp_path):
     try:
-        command = [java(), "-XX:TieredStopAtLevel=1", *SMALL_FILES, "-cp", ":".join(map(str, find_jars()))]
+        command = [java.find_default(), "-XX:TieredStopAtLevel=1", *SMALL_FILES, "-cp", ":".join(map(str, find_jars()))]
     except maven.NotAvailable as error:
         pytest.skip(str(error))
     port = ports.free_port()

@@ -22,6 +22,7 @@ from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster as Driver, Execution
 from cassandra.policies import DCAwareRoundRobinPolicy, FallthroughRetryPolicy
 from cassandra.query import SimpleStatement
 
+from lab import java
 from lab.cassandra import addresses, certificates, configuration, distribution, schema
 from lab.cassandra.distribution import DEFAULT_VERSION, Version
 from lab.cassandra.schema import quoted
@@ -257,7 +258,7 @@ class Cassandra:
     def _launch(self, node: int) -> None:
         home = self._home(node)
         command = [
-            distribution.java(),
+            str(java.find_older()),
             *configuration.java_options(home, self._distribution, distribution.jars(self.version)),
         ]
         with open(self.log(node), "ab") as log:

@@ -6,19 +6,14 @@
 from __future__ import annotations
 
 import functools
-import re
-import shutil
-import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
-from lab import maven
+from lab import java, maven
 from lab.maven import NotAvailable
 
 DEFAULT_VERSION = "3.11"
 DATA = Path(__file__).with_name("data")
-# 5.0 does not run where the security manager is gone (24); older ones than 17 lack options that are given.
-JAVA_OLDEST, JAVA_NEWEST = 17, 23
 
 
 class Version(NamedTuple):
@@ -60,25 +55,11 @@ VERSIONS = {
 def why_not(version: str) -> str | None:
     """Why this version cannot run here, in one line, or None once its jars are in the cache. Raises WrongContent."""
     try:
-        java()
+        java.find_older()
         jars(version)
     except NotAvailable as error:
         return str(error)
     return None
-
-
-@functools.cache
-def java() -> str:
-    """The path of a Java that runs Cassandra. Raises NotAvailable."""
-    path = shutil.which("java")
-    if path is None:
-        raise NotAvailable("There is no Java (on Debian: apt-get install openjdk-17-jre-headless).")
-    told = subprocess.run([path, "-version"], capture_output=True, text=True, check=False).stderr
-    match = re.search(r'version "(\d+)', told)
-    if match is None or not JAVA_OLDEST <= int(match[1]) <= JAVA_NEWEST:
-        found = match[1] if match else "of no known version"
-        raise NotAvailable(f"{path} is Java {found}, and Cassandra is run with {JAVA_OLDEST} to {JAVA_NEWEST}.")
-    return path
 
 
 @functools.cache

@@ -12,6 +12,7 @@ import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 
+from lab import java
 from lab.layout import Layout, NodeSettings, ServiceSettings, write_whole
 from lab.real import jars
 from lab.service import Node
@@ -63,7 +64,8 @@ class RealNode(Node):
     def command(self, config_path: Path | None = None) -> str:
         facts = {"service": self.service.name, "node": self.name, "shared": self._shared, "journal": self._journal}
         class_path = f"{self._classes}:service/lib/*"
-        return shlex.join(["java", *list_java_arguments(facts, class_path, config_path or self.config_path)])
+        arguments = list_java_arguments(facts, class_path, config_path or self.config_path)
+        return shlex.join([str(java.find_older()), *arguments])
 
 
 def list_java_arguments(facts: Mapping[str, object], class_path: str, config_path: str | Path) -> list[str]:
@@ -77,4 +79,5 @@ def compile_service(classes: Path) -> None:
     """Raises CalledProcessError if the client's jars lack what the service uses."""
     sources = sorted(Path(__file__).parent.glob("*.java"))
     class_path = f"{jars.folder(jars.CLIENT)}/*"
-    subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", classes, *sources], check=True)
+    compiler = java.find_older().with_name("javac")
+    subprocess.run([compiler, "-proc:none", "-cp", class_path, "-d", classes, *sources], check=True)

@@ -9,6 +9,7 @@ import functools
 import shutil
 from pathlib import Path
 
+from lab import java
 from lab.kubernetes.pod import CONF, INSTALL, PORT, TRUST_STORE, PodTemplate
 from lab.kubernetes.shape import Manifest
 from lab.kubernetes.workload import Workload
@@ -29,7 +30,7 @@ class RealPodTemplate(PodTemplate):
 
     @property
     def _read(self) -> set[str]:
-        home = _find_java().parents[1]
+        home = java.find_older().parents[1]
         # Debian keeps these settings outside of Java's home.
         settings = (home / "conf/security/java.security").resolve().parents[1]
         return {"/usr", *map(str, (home, settings, self._package))}
@@ -38,7 +39,7 @@ class RealPodTemplate(PodTemplate):
         shared, journal = self.layout.shared(self.name), self.layout.journal
         facts = {"service": self.name, "node": "$(POD_NAME)", "shared": shared, "journal": journal}
         class_path = f"{self._package}/classes:{self._package}/lib/*"
-        return [str(_find_java()), *list_java_arguments(facts, class_path, f"{CONF}/{INSTALL}")]
+        return [str(java.find_older()), *list_java_arguments(facts, class_path, f"{CONF}/{INSTALL}")]
 
 
 class RealWorkload(Workload):
@@ -65,8 +66,3 @@ def _pack(package: Path) -> None:
     """The jars are copied, since the caller's may be links, or lie in a folder that the cluster does not see."""
     shutil.copytree(jars.folder(jars.CLIENT), package / "lib")
     compile_service(package / "classes")
-
-
-def _find_java() -> Path:
-    """The program itself, since a pod lacks the links that lead to it."""
-    return Path(shutil.which("java") or "java").resolve(strict=True)

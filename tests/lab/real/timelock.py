@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import pkcs12
 
-from lab import ports
+from lab import java, ports
 from lab.real import jars
 from lab.timelock import certificates
 
@@ -63,9 +63,10 @@ class RealTimeLock:
         """Start it on an empty folder, and wait until it answers. Raises RuntimeError with the end of its log."""
         self._write_files()
         log_path = self._folder / "server.log"
+        class_path = f"{jars.folder(jars.SERVER)}/*"
         with log_path.open("ab") as log:
             server = subprocess.Popen(
-                ["java", *jars.FRUGAL, "-cp", f"{jars.folder(jars.SERVER)}/*", LAUNCHER, "server", "timelock.yml"],
+                [java.find_older(), *jars.FRUGAL, "-cp", class_path, LAUNCHER, "server", "timelock.yml"],
                 cwd=self._folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
             )  # fmt: skip
         deadline = time.monotonic() + START_SECONDS

@@ -11,8 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import maven
-from lab.cassandra.distribution import java
+from lab import java, maven
 
 NEWEST = "42.7.8"
 PARTS = Path(__file__).with_name("jdbc_parts")
@@ -29,7 +28,7 @@ def start_driver(version, home):
     """The driver's ``properties``, each with its choices or its default, and whether it ``connects`` with a URL."""
     library = f"org.postgresql:postgresql:{version}"
     try:
-        program = java()
+        program = java.find_default()
         jars = maven.jars("pgjdbc", PARTS / f"pgjdbc-{version}.sha256", lambda to: maven.fetch(library, to, (library,)))
     except maven.NotAvailable as error:
         pytest.skip(str(error))

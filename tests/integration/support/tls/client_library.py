@@ -14,8 +14,7 @@ from typing import NamedTuple
 
 import pytest
 
-from lab import maven
-from lab.cassandra.distribution import java
+from lab import java, maven
 
 LIBRARY = "com.palantir.conjure.java.runtime:keystores:7.45.0"
 PARTS = Path(__file__).with_name("client_library_parts")
@@ -40,7 +39,7 @@ def client_library(folder: Path):
     Without Java or Maven the test is skipped.
     """
     try:
-        program = java()
+        program = java.find_older()
         jars = maven.jars("keystores", PARTS / "keystores.sha256", lambda to: maven.fetch(LIBRARY, to, (LIBRARY,)))
     except maven.NotAvailable as error:
         pytest.skip(str(error))
