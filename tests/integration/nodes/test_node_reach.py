@@ -284,6 +284,14 @@ def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_f
     assert found(made.pem | puppet, url) == []
 
 
+def test_a_python_without_memfd_create_shows_the_client_certificate_too(made, serve, tmp_path, monkeypatch):
+    monkeypatch.delattr(os, "memfd_create", raising=False)
+    both = tmp_path / "both.pem"
+    both.write_bytes(b"".join(Path(path).read_bytes() for path in made.client))
+
+    assert found(made.pem | {"keyStorePath": str(both)}, serve(made.server, clients=made.authority)) == []
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
 def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
     url, user = serve(made.server, clients=made.authority), {"uid": 12345, "gid": 12345, "groups": []}

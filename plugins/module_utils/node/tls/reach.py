@@ -19,8 +19,10 @@ import os
 import re
 import socket
 import ssl
+import tempfile
 import threading
 import time
+from typing import IO
 from urllib.parse import SplitResult, urlsplit
 
 from ...findings import NOTE, UNCHECKED, Finding
@@ -234,12 +236,19 @@ def build_client_context(trusted: bytes, key: str) -> ssl.SSLContext:
     if trusted:
         context.load_verify_locations(cadata=trusted)
     if key:
-        # OpenSSL takes a key only from a file, and this one is on no disk.
-        with open(os.memfd_create("key"), "w", encoding="ascii") as file:
+        with _open_key_file() as file:
             file.write(key)
             file.flush()
             context.load_cert_chain(linux_namespaces.get_descriptor_path(file.fileno()))
     return context
+
+
+def _open_key_file() -> IO[str]:
+    """Open a file that has no name and is on no disk. OpenSSL takes a key only from a file."""
+    if hasattr(os, "memfd_create"):
+        return open(os.memfd_create("key"), "w", encoding="ascii")
+    # A Python that was built for an old C library lacks that call, as conda's does.
+    return tempfile.TemporaryFile("w", encoding="ascii", dir="/dev/shm")
 
 
 def check_server_certificate(certificate: DecodedCertificate, server: SplitResult, is_pinned: bool) -> Finding | None:

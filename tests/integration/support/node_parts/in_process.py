@@ -26,6 +26,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offli
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import systemd
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.memory_files import open_memory_file
 
 MODULES = "ansible_collections.atlasdb.timelock.plugins.modules"
 EFFECTS = ("create", "fill", "adopt", "flush", "rename", "remove", "make_folder", "remove_folder", "flush_folder")
@@ -104,7 +105,7 @@ def begin(
     module = importlib.import_module(f"{MODULES}.{name}")
     importlib.import_module("..processes.health", systemd.__package__)  # Each child would import it again.
     answer, answer_writer = os.pipe()
-    trace = os.fdopen(os.memfd_create("effects"), "w+b")
+    trace = os.fdopen(open_memory_file(), "w+b")
     pid = os.fork()
     if pid == 0:
         try:
