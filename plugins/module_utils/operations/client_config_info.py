@@ -32,7 +32,8 @@ CONFIG = {
     "config_root": {"type": "str"},
     "runtime_config_root": {"type": "str"},
     "atlasdb_version": {"type": "str"},
-    "kvs_overrides": {"type": "dict", "no_log": True},
+    # With no_log, ansible-core 2.22 would hide each host, port and user in all later output, also in printed commands.
+    "kvs_overrides": {"type": "dict", "no_log": False},
     "harmless_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
     "timelock": TIMELOCK_BLOCK,
     "new_login": LOGIN,

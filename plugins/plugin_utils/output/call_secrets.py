@@ -23,7 +23,7 @@ from ...module_utils.masking import mask_known_secrets
 from ...module_utils.playbook_command import PlaybookCommand
 from ..ansible_insides.patches import install_display_filter
 from ..memory_files import append_json_line, open_memory_file, read_json_lines
-from .command_line import build_playbook_command, find_possibly_secret_variables
+from .command_line import build_playbook_command, find_possibly_secret_variables, mark_hidden_words
 from .public_values import are_ssh_options_safe_to_print
 from .secret_words import SecretLikelihood, find_secret_words
 
@@ -99,9 +99,8 @@ def _mask_displayed_message(message: str, color: str | None) -> str:
     The messages of the team's other plays go through here too.
     """
     is_error = color in (constants.COLOR_ERROR, constants.COLOR_UNREACHABLE, constants.COLOR_VERBOSE)
-    return mask_known_secrets(
-        message, _list_secrets_to_mask(SecretLikelihood.POSSIBLE if is_error else SecretLikelihood.SURE)
-    )
+    secrets = _list_secrets_to_mask(SecretLikelihood.POSSIBLE if is_error else SecretLikelihood.SURE)
+    return mark_hidden_words(mask_known_secrets(message, secrets))
 
 
 @cache

@@ -39,6 +39,11 @@ from ..inventory.internal_variables import COLLECTION
 from .call_environment import find_ansible_environment
 from .public_values import are_ssh_options_safe_to_print, is_variable_safe_to_print
 
+try:
+    from ansible.module_utils.secrets import mask_secrets
+except ImportError:  # Before 2.22, ansible-core hides nothing in what it displays.
+    mask_secrets = None
+
 COLLECTION_NAME = "atlasdb.timelock"
 _PER_PLAYBOOK_VARIABLES = (
     "timelock_rename_to", "timelock_lost", "timelock_highest_issued", "timelock_rehearse_rolling", "timelock_repair",
@@ -95,6 +100,20 @@ def format_command_hint(do: ToType, purpose: str) -> list[str]:
     missing = describe_options_to_add() if isinstance(do, PlaybookCommand) else ""
     lead_in = f"{purpose}, type this, and add {missing}:" if missing else f"{purpose}, type:"
     return [lead_in, format_to_type(do, build_playbook_command)]
+
+
+def mark_hidden_words(text: str) -> str:
+    """Return the ``text`` with a mark that no shell accepts wherever Ansible hides a word of an ansible-playbook line.
+
+    With Ansible's own mark, the command would run. If ANSIBLE_CONFIG then named no file, it would use the default
+    settings, and maybe another inventory.
+    """
+    if mask_secrets is None or "ansible-playbook" not in text:
+        return text
+    lines = mask_secrets(text).split("\n")
+    return "\n".join(
+        line.replace("$REDACTED$", "<hidden-by-ansible>") if "ansible-playbook" in line else line for line in lines
+    )
 
 
 def list_plan_file_options(playbook: str) -> list[Variable]:

@@ -36,7 +36,7 @@ from ...module_utils.report.outcome import left_down
 from ...module_utils.run import journal
 from ...module_utils.run.journal_line import JournalLine
 from ..memory_files import append_json_line, open_memory_file, read_json_lines, read_whole_file
-from .command_line import find_invoked_playbook, format_command_hint
+from .command_line import find_invoked_playbook, format_command_hint, mark_hidden_words
 from .exit_hook import register_exit_callback
 from .manual_paths import add_manual_paths
 from .run_reports import write_report_from_journal
@@ -215,7 +215,7 @@ def _print_error_lines(lines: list[str]) -> None:
 
     That happens after Ctrl-C to ``| tee``, or on a full disk.
     """
-    text = "\n".join(wrap_lines(map(printable, lines)))
+    text = mark_hidden_words("\n".join(wrap_lines(map(printable, lines))))
     try:
         # Past the hiding of secrets: these lines have none, and a word that only may be one must stay in a command.
         type(Display()).display(Display(), text, color=constants.COLOR_ERROR)

@@ -67,4 +67,4 @@
       {{ timelock_now.services | atlasdb.timelock.expected_times(timelock_batches, timelock_report_dir, hostvars) }}
     timelock_run_name: >-
       {{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{
-      lookup('ansible.builtin.password', '/dev/null', length=6, chars=['hexdigits']) | lower }}
+      '%06x' | format((16**6) | random) }}

@@ -45,7 +45,7 @@
     timelock_server_order: "{{ timelock_server_weighed.order }}"
     timelock_server_run: >-
       {{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{
-      lookup('ansible.builtin.password', '/dev/null', length=6, chars=['hexdigits']) | lower }}
+      '%06x' | format((16**6) | random) }}
   delegate_to: localhost
   delegate_facts: true
   run_once: true

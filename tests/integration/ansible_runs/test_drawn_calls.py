@@ -22,6 +22,7 @@ ONLY_PLANNED = Call.draw(11)._replace(moment=PLAN, signal=NONE)
 """A team that types the migration that the plan prints. The few drawn calls often have no such team."""
 DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "4")))]
 """The name of each begins with its seed: with that FIRST_SEED it is the first."""
+HIDDEN = "<hidden-by-ansible>"
 LONG = pytest.mark.long("draws")
 
 
@@ -44,7 +45,9 @@ def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, s
             run.process.send_signal(signal.Signals[call.signal])
         command = re.search(r"(?m)^(To continue|Then, to migrate), type:\n(.*)", run.wait().output)
         assert command, run.tail
-        typed = team.type(command[2])
+        if HIDDEN in command[2]:  # The word "production" is also a value in the vault.
+            assert "PLAY" not in team.type(command[2], "typed-unchanged").output
+        typed = team.type(command[2].replace(HIDDEN, "production"))
 
         assert typed.ok, command[2] + typed.tail
         production.await_more_timestamps(3)

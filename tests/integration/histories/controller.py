@@ -64,7 +64,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import com
 from .machine import Machine, PowerCut
 from .playbooks import Interpreter, arguments_of
 from .servers import Cassandra, Store, TimeLock, list_sockets
-from .templates import ENVIRONMENT
+from .templates import DRAWN, ENVIRONMENT
 from .world import CASSANDRA, CONFIG, POOLED, SERVICE, Violation
 
 MACHINE = Machine()
@@ -269,8 +269,7 @@ class Run(Interpreter):
 
     def __init__(self, world, variables, before_call):
         world.runs += 1
-        name = f"{world.runs:06}"
-        common = {**_INVENTORY, "timelock_server_urls": world.servers, "lookup": lambda *_, **_named: name}
+        common = {**_INVENTORY, "timelock_server_urls": world.servers, DRAWN: world.runs}
         common |= {"atlasdb_service_ports": world.named_ports, **variables}
         world.stopped_in_turn = None
         nodes = {host.name: {**common, "ansible_host": f"127.0.1.{host.number}"} for host in world.listed}

@@ -41,6 +41,8 @@ ASSIGNED = {"hostvars", "ansible_play_hosts", "ansible_play_hosts_all", "ansible
 _MISSING = Undefined(hint="a key is missing")
 _TYPED = "atlasdb.timelock.typed"
 """The filter that looks a variable up by its name, for which it needs a context."""
+DRAWN = "drawn_number"
+"""The variable that takes the place of the filter `random`, so that a history is the same each time."""
 
 
 def _item(holder, key):
@@ -57,12 +59,14 @@ class _Generator(compiler.CodeGenerator):
         self.write(f"value_of({node.name!r})")
 
     def visit_Filter(self, node, frame):
-        if node.name != _TYPED:
+        if node.name == "random":
+            self.write(f"value_of({DRAWN!r})")
+        elif node.name == _TYPED:
+            self.write("typed(Context(resolve=value_of), ")
+            self.visit(node.node, frame)
+            self.write(")")
+        else:
             super().visit_Filter(node, frame)
-            return
-        self.write("typed(Context(resolve=value_of), ")
-        self.visit(node.node, frame)
-        self.write(")")
 
     def visit_Call(self, node, frame):
         self.write("call(")

@@ -119,16 +119,16 @@ class Team:
         command = ["ansible-playbook", *self._options, self._playbook]
         return self._start("called", command, watched | self._variables)
 
-    def type(self, command: str) -> Run:
+    def type(self, command: str, name: str = "typed") -> Run:
         """Run a printed command in a new shell, which has no variable of Ansible."""
-        return self._start("typed", ["sh", "-c", command], {}).wait()
+        return self._start(name, ["sh", "-c", command], {}).wait()
 
     def list_done(self, hook: str) -> set[str]:
         """Return the tasks of a hook that have run, and have read production's vault."""
         return {path.suffix[1:] for path in self._folder.glob(f"done/{hook}.production.*")}
 
     def _start(self, name: str, command: list[str], variables: dict[str, str]) -> Run:
-        shell = {key: os.environ[key] for key in ("PATH", "LC_ALL", "PYTHONPYCACHEPREFIX")}
+        shell = {key: os.environ[key] for key in ("PATH", "LC_ALL", "PYTHONPYCACHEPREFIX", "PYTHONWARNINGS")}
         shell |= {"HOME": str(self._folder), **controller_python.environment(), **variables}
         words = ["env", "-i", "-C", str(self._folder), *map("=".join, shell.items()), *command]
         return Run(self._folder / name, words, (), {})
