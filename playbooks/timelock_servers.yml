@@ -39,8 +39,12 @@
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock_server
         tasks_from: weigh.yml
-      # This spares localhost, for which a condition on the playbook's import need not be defined.
-      run_once: "{{ ansible_play_batch[-2:] == [inventory_hostname, 'localhost'] }}"
+      # This spares localhost, for which a condition on the playbook's import need not be defined. The first server acts
+      # for all, unless the condition leaves out that server and not the whole cluster. Such a run is refused.
+      run_once: >-
+        {{ not timelock_server_look.skipped | default(false)
+           or ansible_play_batch | map('extract', hostvars) | selectattr('timelock_server_look', 'defined')
+              | map(attribute='timelock_server_look') | reject('skipped') | list | length == 0 }}
 
 - name: &install (3/6) Install the version, without a restart
   hosts: timelock_servers

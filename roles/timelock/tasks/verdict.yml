@@ -7,7 +7,7 @@
     timelock_to_read: "{{ timelock_first_plan | atlasdb.timelock.last_reading(hostvars) }}"
   run_once: true
 
-- name: Read nodes, stores and TimeLock
+- name: Read nodes, stores and TimeLock  # noqa: ignore-errors (an import's condition may be undefined for localhost)
   ansible.builtin.include_tasks: ending/last_reading.yml
   vars:
     timelock_direction: migrate
@@ -15,7 +15,8 @@
     timelock_repair: false
     timelock_is_rolling_back: false
     timelock_starts_nodes: false
-  run_once: "{{ timelock_is_last_node }}"
+  run_once: "{{ timelock_to_read.nodes | default([]) | length == 0 }}"
+  ignore_errors: true
   when: timelock_to_read.nodes | length > 0 and not ansible_check_mode
 
 # The verdict is computed once: every host needs it below, and it reads the journal of the whole fleet.

@@ -10,15 +10,16 @@ timelock_resume_or_abort: "{{ timelock_direction if timelock_direction in ['resu
 timelock_playbook: >-
   {{ timelock_resume_or_abort ~ '.yml' if timelock_resume_or_abort else timelock_procedure_playbook }}
 
-# A condition on the playbook's import may differ between hosts, and need not be defined for localhost. Ansible gives a
-# task to one host after the other, up to the first for which run_once is true.
-timelock_is_last_node: >-
-  {{ ansible_play_batch[-2:] == [inventory_hostname, 'localhost']
-     and 'localhost' not in groups['atlasdb_services'] | default([]) }}
+# A condition on the playbook's import may differ between hosts, and need not be defined for localhost. So the first
+# host acts for all, unless the condition leaves out that host and not the whole fleet. Such a run is refused.
 timelock_is_left_out: >-
   {{ atlasdb_look.skipped | default(false) and atlasdb_service_name | default('') is string
      and atlasdb_service_name | default('') is truthy }}
-timelock_acts_for_all: "{{ not timelock_is_left_out or timelock_is_last_node }}"
+timelock_is_fleet_left_out: >-
+  {{ ansible_play_batch | map('extract', hostvars) | selectattr('atlasdb_look.skipped', 'defined')
+     | selectattr('atlasdb_look.skipped') | list | length
+     == ansible_play_batch | intersect(groups['atlasdb_services']) | length }}
+timelock_acts_for_all: "{{ not timelock_is_left_out or timelock_is_fleet_left_out }}"
 
 # What is asked for the service: what the playbook is for, or what resume.yml or abort.yml has chosen by its record.
 timelock_choices: "{{ hostvars['localhost'].timelock_choices_by_service | default({}) }}"

@@ -57,6 +57,17 @@ def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, 
     assert done.read_text().split() == [str(failed)]
 
 
+@pytest.mark.long("faults")
+def test_an_import_whose_condition_only_the_nodes_define_migrates_them(lab, tmp_path):
+    with fleet(lab, tmp_path / "fleet", 2, rate=2) as services:
+        services.write(lambda everything: everything["children"]["atlasdb_services"]["vars"].update(wanted=True))
+
+        run = _play(services, tmp_path / "own.yml", [{"import_playbook": "atlasdb.timelock.migrate", "when": "wanted"}])
+
+        assert run.ok and "undefined" not in run.below_recap, run.tail
+        services.assert_migrated()
+
+
 def test_a_clean_up_that_is_gone_is_named_before_the_run(services, tmp_path):
     run = services.refused("-e", f"timelock_cleanup_tasks={tmp_path / 'gone.yml'}")
     assert f"timelock_cleanup_tasks names {tmp_path / 'gone.yml'}, which is no file" in run.below_recap, run.tail

@@ -77,7 +77,7 @@ def test_an_import_that_a_tag_selects_is_planned_with_a_warning_of_a_condition_t
 def test_imports_whose_condition_is_false_for_the_fleet_do_nothing_whatever_it_is_for_localhost(site):
     undefined = [_imported(playbook, when="unwanted") for playbook in ("resume", "timelock_servers")]
     run = site([*undefined, _imported("repair", when="unwanted | default(true)"), MOTD])
-    assert run.ok and _tasks(run) == {"Motd"}, run.tail
+    assert run.ok and _tasks(run) == {"Motd"} and "run_once" not in run.output, run.tail
 
 
 @pytest.mark.parametrize(
