@@ -136,7 +136,35 @@ def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_count_as_stopped_only
         services.assert_migrated()
 
 
-def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set) -> bool:
+@pytest.mark.parametrize("stops_it", [False, True], ids=["run-again", "stop-the-workload"])
+def test_pods_that_start_while_the_plan_reads_are_strangers_to_that_run_alone(lab_alone, tmp_path, stops_it):
+    cluster, lab = lab_alone
+    with workloads(cluster, lab, tmp_path, Shape()) as services:
+        (workload,) = services.workloads
+        services.migrate()
+        killed = services.begin("reverse.yml", breakpoints=("begin-reverse_start_first",))
+        killed.wait_at("begin-reverse_start_first")
+        with cluster.lost_kubelet():
+            killed.go_on("begin-reverse_start_first")
+            until(workload.pods, workload.described)
+            killed.kill_with_all()
+            run = services.begin("reverse.yml", breakpoints=("plan",))
+            run.wait_at("plan")
+        await_timestamps(workload, workload.pod_names())
+        run.go_on("plan")
+
+        assert not run.wait().ok and f"If you find none, stop {workload.name}." in run.below_recap, run.tail
+
+        if stops_it:
+            workload.kubectl("scale", workload.unit, "--replicas=0")
+            until(lambda: not workload.pods(), workload.described)
+        resumed = services.type(run.commands[0])
+
+        assert resumed.ok, resumed.tail
+        services.assert_as_before()
+
+
+def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set, is_repeat: bool = False) -> bool:
     """Run the playbook until it has a chosen effect at which no run was killed yet; whether there was one.
 
     A write to the cluster is known by its task, its words without names, and how many like it the task has had.
@@ -161,6 +189,9 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
     finally:
         run.kill_with_all()
     if found is True:
+        # The killed run's pods may have started just while this one was planning: see the test above.
+        if "second-timestamp-service" in run.below_recap and run.begun() == [] and not is_repeat:
+            return _kill_at_a_new_effect(services, playbook, moments, seen, is_repeat=True)
         assert run.ok, f"after kills at {seen}:{run.tail}"
         return False
     seen.add(found)
