@@ -32,7 +32,7 @@ test-real: ## test with the real TimeLock and AtlasDB client (TIMELOCK_JARS=FOLD
 		echo "The folders hold the jars of TimeLock's server and of AtlasDB's client: see docs/maintainers/lab.md."; exit 2; }
 	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks real
 
-newest: ## run the checks that depend on Ansible's version with the newest ansible-core, on Python 3.13
+newest: ## run the checks that depend most on Python's version on Python 3.15 (needs gcc and libev's headers)
 	@tests/tools/newest.sh documentation sanity units stories
 
 WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m

@@ -24,6 +24,7 @@ build_ignore:
   - .github
   - .gitignore
   - .pre-commit-config.yaml
+  - .python-version
   - .yamllint
   - LICENSES
   - Makefile

@@ -1571,6 +1571,15 @@ releases:
       - reverse - the advice for a node that was added or rebuilt on TimeLock led
         back to the same screen. ``reverse-multi-node`` now names the nodes that must
         leave.
+      - With ansible-core 2.22, printed paths, messages and commands had ``$REDACTED$``
+        in place of the end of a run's name, and of each value of ``atlasdb_kvs_overrides``.
+      - With ansible-core 2.22, a printed command could act on another inventory, if
+        the path in ``ANSIBLE_CONFIG`` contained a value of a vault. Such a command
+        now has ``<hidden-by-ansible>`` in that place, and does not run until you replace it.
+      - With ansible-core 2.22, runs warned of ``run_once``, and failed for ``localhost``
+        if the condition on a playbook's import was not defined there.
+      - plan - a node whose Python lacks ``os.memfd_create``, such as conda's, could
+        not be checked if its client has a key store.
       - reverse, rename_namespace - a run that is refused for a lost host prints its
         own command again, and not ``resume``.
       - status - ``LAST RUN`` shows how a repair, a start or a change of the server
@@ -1740,4 +1749,4 @@ releases:
           that its role declares
         name: typed
         namespace: null
-    release_date: '2027-01-05'
+    release_date: '2027-01-08'

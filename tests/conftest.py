@@ -37,7 +37,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
-    config.option.hypothesis_seed = config.option.hypothesis_seed or SEED
+    if config.option.hypothesis_profile != "few":
+        config.option.hypothesis_seed = config.option.hypothesis_seed or SEED
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:

@@ -14,9 +14,9 @@ name: Make a target
         type: string
         required: true
       python:
-        description: The version of Python. The default gets the oldest supported ansible-core.
+        description: The version of Python. The default is that of .python-version.
         type: string
-        default: "3.11"
+        default: "3.14"
       minutes:
         description: The time after which the job is cancelled.
         type: number

@@ -32,7 +32,7 @@ jobs:
         include:
           - {core: oldest, python: "3.11"}
           - {core: middle, python: "3.12"}
-          - {core: newest, python: "3.13"}
+          - {core: newest, python: "3.14"}
     uses: ./.github/workflows/make.yml
     with:
       arguments: test
@@ -55,7 +55,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.12", "3.13"]
+        python: ["3.11", "3.12"]
     uses: ./.github/workflows/make.yml
     with:
       arguments: sanity

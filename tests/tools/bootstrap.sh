@@ -17,14 +17,15 @@ candidates() {
         return
     fi
     local name
-    for name in python3.11 python3.12 python3.13 python3.14 python3; do
+    # The project's own Python comes first. 3.15 comes last, since cassandra-driver must be compiled for it.
+    for name in "python$(<"$here/../../.python-version")" python3.{13..11} python3.15 python3; do
         # The system's own comes first: it is built with optimisations, and a version manager's mostly is not.
         type -ap "/usr/bin/$name" "$name" || true
     done
 }
 
 # A name on the PATH proves nothing: version managers leave shims that fail, and some systems ship Python without venv.
-usable='import ensurepip, sys, venv; sys.exit(not (3, 11) <= sys.version_info[:2] <= (3, 14))'
+usable='import ensurepip, sys, venv; sys.exit(not (3, 11) <= sys.version_info[:2] <= (3, 15))'
 
 while read -r python; do
     "$python" -c "$usable" </dev/null >/dev/null 2>&1 || continue
@@ -34,5 +35,5 @@ while read -r python; do
     [[ $status -eq 75 ]] || exit "$status"
 done < <(candidates)
 
-echo "No Python of 3.11 to 3.14 here has both venv and ensurepip. On Debian: apt-get install python3-venv" >&2
+echo "No Python of 3.11 to 3.15 here has both venv and ensurepip. On Debian: apt-get install python3-venv" >&2
 exit 1

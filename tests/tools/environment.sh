@@ -23,6 +23,8 @@ if [[ -z ${FIRST_SEED:-} ]]; then
 fi
 
 export LC_ALL=C.UTF-8
+# ansible-core 2.22.1 imports what cryptography 51 has deprecated, and each process would say so.
+export PYTHONWARNINGS="ignore:DSA is deprecated"
 export PATH="$environment/bin:$PATH"
 export ANSIBLE_CONFIG="$root/tests/ansible.cfg"
 export ANSIBLE_HOME="$root/.build/ansible"

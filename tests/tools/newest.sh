@@ -4,11 +4,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # usage: newest.sh CHECK...
-# Runs the checks on the Python for which requirements-lab.txt names the newest ansible-core. Where this machine does
-# not have it, says so, and ends well.
+# Runs the checks on the newest Python, for which cassandra-driver is compiled: that needs gcc and libev's headers.
+# Where this machine does not have that Python, says so, and ends well.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-version=3.13
+version=3.15
 
 candidates() {
     type -ap "python$version" || true

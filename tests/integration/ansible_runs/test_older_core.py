@@ -28,7 +28,7 @@ def play_with(core, inventory, playbook):
     return run.returncode, run.stdout + run.stderr
 
 
-@pytest.mark.long("lab")
+@pytest.mark.long("oldest")
 @pytest.mark.parametrize("version", ["2.14.18", "2.16.14", "2.18.6"])
 def test_every_playbook_names_the_version_that_it_needs(version, tmp_path):
     core, inventory = tmp_path / "core", tmp_path / "inventory.ini"
@@ -39,7 +39,7 @@ def test_every_playbook_names_the_version_that_it_needs(version, tmp_path):
         assert status and said.count(f"or later, not {version}") == 1 and "a bug" not in said, (playbook, said)
 
 
-@pytest.mark.long("lab")
+@pytest.mark.long("oldest")
 def test_a_core_that_cannot_load_the_steps_still_plans_and_names_the_one_that_migrates(lab, tmp_path):
     early, named = tmp_path / "early", tmp_path / "named"
     install_core("2.19.3", early)

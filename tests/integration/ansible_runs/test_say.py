@@ -53,5 +53,6 @@ def test_the_progress_callback_shows_the_lines_once(say):
 
 def test_the_json_callback_prints_one_document_that_has_the_lines(say):
     with_posix = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{collections_path()}"
-    document = json.loads(say(ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", ANSIBLE_COLLECTIONS_PATH=with_posix))
+    quiet = {"ANSIBLE_DEPRECATION_WARNINGS": "0", "ANSIBLE_COLLECTIONS_PATH": with_posix}  # of that callback's own code
+    document = json.loads(say(ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", **quiet))
     assert document["plays"][0]["tasks"][0]["hosts"]["node.invalid"]["msg"] == LINES

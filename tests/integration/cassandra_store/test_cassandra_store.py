@@ -1029,6 +1029,7 @@ def behind_tls(service: Service, files: Path, verify_mode: ssl.VerifyMode = ssl.
     """The service's options for a port of 127.0.0.1 where its node answers with the certificate in ``files``."""
     server = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=files / certificates.AUTHORITY)
     server.load_cert_chain(files / certificates.CLIENT, files / certificates.CLIENT_KEY)
+    server.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Java is not strict, and Python is since 3.13.
     server.verify_mode, port, enough = verify_mode, Future(), asyncio.Event()
 
     async def pass_on(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -54,7 +54,7 @@ CALLS = """\
 """
 
 
-@pytest.mark.skipif(not __version__.startswith("2.19."), reason="does not apply: every task has a worker")
+@pytest.mark.skipif(not __version__.startswith("2.22."), reason="does not apply: every task has a worker")
 def test_a_task_without_a_worker_ends_for_each_host_as_it_does_with_one(tmp_path):
     folder = tmp_path / "atlasdb/timelock"
     (folder / "roles/atlasdb/tasks").mkdir(parents=True)
@@ -76,7 +76,7 @@ def test_a_task_without_a_worker_ends_for_each_host_as_it_does_with_one(tmp_path
     assert (usual[1], quicker[1]) == (2, 1)
 
 
-@pytest.mark.skipif(not __version__.startswith("2.19."), reason="does not apply: no run is forked")
+@pytest.mark.skipif(not __version__.startswith("2.22."), reason="does not apply: no run is forked")
 def test_a_forked_run_with_forked_modules_ends_as_a_usual_one_does(tmp_path):
     (tmp_path / "play.yml").write_text(CALLS)
     (tmp_path / "lab.json").touch()

@@ -19,7 +19,7 @@ from typing import NoReturn
 from ansible._internal._task import TaskContext
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_executor import TaskExecutor
-from ansible.executor.task_result import _RawTaskResult
+from ansible.playbook.task import Task
 
 WITHIN_ANSIBLE = ("ansible.builtin.include_tasks", "ansible.builtin.include_role", "ansible.builtin.set_fact")
 OF_THE_ROLES = re.compile(r"/atlasdb/timelock/roles/(atlasdb|timelock|timelock_server)/")
@@ -49,21 +49,26 @@ class WorkerIfNeeded(WorkerProcess):  # type: ignore[misc]
             return False
         # With its parents, whose templates the executor resolves in place.
         task = task.copy(exclude_tasks=True)
+        task.squash()
         if not is_within:
             # The executor's next call after the conditions.
             task.post_validate = _stop
         try:
-            with TaskContext(task):
-                result = TaskExecutor(
-                    self._host, task, dict(self._task_vars), self._play_context.copy(), self._loader,
-                    self._shared_loader_obj, self._final_q, self._variable_manager,
-                ).run()  # fmt: skip
+            with TaskContext.create(task=task, task_vars=dict(self._task_vars), host_name=self._host.name):
+                self._execute(task)
         except _NotSkipped:
             return False
-        self._final_q.send_task_result(
-            _RawTaskResult(host=self._host, task=task, return_data=result, task_fields=task.dump_attrs())
-        )
         return True
+
+    def _execute(self, task: Task) -> None:
+        """Do what a worker does with its task, without changing the host."""
+        result = TaskExecutor(
+            self._host, self._play_context.copy(), self._loader, self._shared_loader_obj, self._final_q,
+            self._variable_manager,
+        ).run()  # fmt: skip
+        result.finalize_registered_values()
+        task.ignore_errors, task.ignore_unreachable = result.ignore_errors, result.ignore_unreachable
+        self._final_q.send_task_result(self._host, task, result)
 
 
 def use_in(strategies: ModuleType) -> None:

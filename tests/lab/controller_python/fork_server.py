@@ -28,7 +28,7 @@ OF_ANSIBLE = {
     "action": ("set_fact", "debug", "fail", "normal"),
     "become": ("sudo",),
     "cache": ("memory",),
-    "callback": ("default", "junit", "minimal", "oneline", "tree"),
+    "callback": ("default", "junit", "minimal"),
     "connection": ("local", "ssh"),
     "inventory": ("host_list", "script", "auto", "yaml", "ini"),
     "shell": ("sh",),

@@ -16,13 +16,14 @@ import os
 import re
 import signal
 import sys
+import tempfile
 import traceback
 from typing import Any, NoReturn
 
 from ansible.module_utils import _internal
 from ansible.module_utils._internal._ansiballz import _loader
 
-PLAIN_CALL = re.compile(r"/bin/sh -c '(/[\w/.-]+) && sleep 0'")
+PLAIN_CALL = re.compile(r"/bin/sh -c (/[\w/.-]+)")
 ARGUMENT = re.compile(rb"^(module_fqn|profile|params)=(.*),$", re.MULTILINE)
 MODULES = "ansible_collections.atlasdb.timelock.plugins.modules."
 
@@ -50,11 +51,10 @@ def _is_lab_python(path: str) -> bool:
 
 def _run_forked(folder: str | None, module_fqn: str, profile: str, params: str) -> tuple[int, bytes, bytes]:
     reading, writing = os.pipe()
-    errors = os.memfd_create("stderr")
-    if not (pid := os.fork()):
-        _be_module(folder, writing, errors, module_fqn, profile, params)
-    os.close(writing)
-    with open(reading, "rb") as stdout, open(errors, "rb") as stderr:
+    with open(reading, "rb") as stdout, tempfile.TemporaryFile() as stderr:
+        if not (pid := os.fork()):
+            _be_module(folder, writing, stderr.fileno(), module_fqn, profile, params)
+        os.close(writing)
         printed = stdout.read()
         status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
         stderr.seek(0)
@@ -74,9 +74,11 @@ def _be_module(folder: str | None, stdout: int, stderr: int, module_fqn: str, pr
             signal.signal(number, signal.SIG_DFL)
         atexit._clear()
         _internal.is_controller = False
+        # The fork knows its worker's secrets already.
         _loader.run_module(
-            json_params=params.encode(), profile=profile, module_fqn=module_fqn, modlib_path="", extensions={}
-        )
+            json_params=params.encode(), profile=profile, module_fqn=module_fqn, modlib_path="", extensions={},
+            secrets=frozenset(),
+        )  # fmt: skip
     except SystemExit as end:
         status = end.code if isinstance(end.code, int) else int(end.code is not None)
     except BaseException:

@@ -78,7 +78,7 @@ _get_server = functools.lru_cache(3)(_Server)
 
 def start(command: list[str], environment: dict[str, str], output: BinaryIO) -> ForkedRun | subprocess.Popen[bytes]:
     """Start `command` in the checkout, in a session of its own: as a fork, if it is the tests' ansible-playbook."""
-    is_ours = controller_python.environment().items() <= environment.items() and __version__.startswith("2.19.")
+    is_ours = controller_python.environment().items() <= environment.items() and __version__.startswith("2.22.")
     if not is_ours or Path(command[0]).name != "ansible-playbook":
         return subprocess.Popen(
             command, cwd=playbooks.ROOT, env=environment, start_new_session=True,

@@ -7,7 +7,7 @@ Ansible forks a process for each task and host, and each of them compiles its te
 Python's garbage collector write to memory that it shares with its parent. Here what templates and collections compile
 to is kept, and so is what modules are packed to; plugins are loaded before the forks, and the collector leaves alone
 what was there before. Ansible looks a thousand times a second whether a task has ended: here it does so less often.
-With ansible-core 2.19 some tasks get no process (fewer_workers.py), and runs and modules import next to nothing
+With ansible-core 2.22 some tasks get no process (fewer_workers.py), and runs and modules import next to nothing
 (fork_server.py, forked_modules.py).
 """
 
@@ -152,8 +152,8 @@ def _share_packed_modules():
 
 
 def _fork_less(strategies):
-    """Later versions hand a task to its worker in other ways."""
-    if __version__.startswith("2.19."):
+    """Earlier versions hand a task to its worker in other ways."""
+    if __version__.startswith("2.22."):
         # While all workers are busy, Ansible looks for a free one ten thousand times a second.
         strategies.time = types.SimpleNamespace(sleep=lambda _seconds: time.sleep(SECONDS_BETWEEN_LOOKS))
         importlib.import_module("fewer_workers").use_in(strategies)

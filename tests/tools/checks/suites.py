@@ -53,9 +53,7 @@ OF_LIBRARIES = (
     f"{INTEGRATION}/postgres/test_postgres_store.py",
     f"{INTEGRATION}/postgres/test_postgres_connection.py",
     f"{INTEGRATION}/cassandra_store/test_cassandra_store.py",
-    "tests/unit/plugins/module_utils/timelock",
-    "tests/unit/plugins/plugin_utils/actions",
-    "tests/unit/plugins/plugin_utils/report_page",
+    "tests/unit",
 )
 
 FEW = "--hypothesis-profile=few"
@@ -118,7 +116,7 @@ def long(part: str, log: Log) -> None:
 
 
 def oldest(log: Log) -> None:
-    """On the controller's oldest Python and libraries: what uses each library, and the tests marked as of this part."""
+    """On the oldest Python, ansible-core and libraries: the units, what uses each library, and this part's tests."""
     script = (
         'source tests/tools/environment.sh test && PYTHONPATH=$ANSIBLE_COLLECTIONS_PATH:tests python -m pytest "$@"'
     )

@@ -34,7 +34,8 @@ INVALID = {
     "": ["a: *x\n", "a: \ud800\n", "a: &x *x\n"],
     "second time": ["a: 1\nb: 2\na: 3\n", "x: {leader: 1, 'leader': 2}\n", 'x:\n  - y: 1\n    "y": 2\n'],
     "several": ["a: 1\n---\nb: 1\n", "a: 1\n...\n---\nb: 1\n"],
-    "levels": ["[" * 5000],
+    "levels": ["[" * 101 + "]" * 101],
+    "nest": ["[" * 5000],  # A recent libyaml refuses it first, in its own words.
 }
 
 
