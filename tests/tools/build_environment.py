@@ -76,15 +76,20 @@ def read_pip_settings(python: str) -> dict[str, str]:
     return {name: value.replace("\\n", " ").strip() for name, value in settings}
 
 
+def share_pip_settings_with_uv(python: str) -> None:
+    """Set the variables that make uv use the user's package index, since it reads none of pip's settings."""
+    for name, value in read_pip_settings(python).items():
+        if name in OF_PIP:
+            os.environ.setdefault(OF_PIP[name], value)
+
+
 def install(stage: str, environment: Path, log: Path, lock: int) -> None:
     """pip installs only uv, which installs the rest in a fraction of the time."""
     say(f"Installing what {' and '.join(STAGES[stage])} name")
     unfinished = environment / f"{UNFINISHED}{stage}"
     unfinished.touch()
     python = str(environment / "bin/python")
-    for name, value in read_pip_settings(python).items():
-        if name in OF_PIP:
-            os.environ.setdefault(OF_PIP[name], value)
+    share_pip_settings_with_uv(python)
     commands = []
     if not (environment / "bin/uv").exists():
         commands.append([python, "-m", "pip", "install", "--no-input", f"--constraint={LAB}", "uv"])

@@ -17,7 +17,7 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from packaging.requirements import Requirement
+from tools.build_environment import share_pip_settings_with_uv
 
 TESTS = Path(__file__).resolve().parents[2]
 SUITE = "bookworm"
@@ -128,22 +128,14 @@ def _build(folder: Path, packages: Sequence[str]) -> None:
     bootstrap = ["unshare", "--mount", "mmdebstrap", "--quiet", "--variant=minbase"]
     _run(*bootstrap, f"--include={','.join(packages)}", *hooks, SUITE, made)
     requirements, constraints = _requirements()
-    pins = made / "constraints.txt"
-    pins.write_text("\n".join(_list_pins(constraints)), encoding="utf-8")
+    # pip would choose the packages by the Python that runs it, whatever --python-version says.
+    share_pip_settings_with_uv(sys.executable)
     _run(
-        sys.executable, "-m", "pip", "install", "--quiet", "--no-input", "--disable-pip-version-check",
-        "--target", made / LIBRARIES, "--python-version", PYTHON, "--implementation", "cp", "--only-binary=:all:",
-        "-c", pins, "-r", requirements, "PyYAML",
+        sys.executable, "-m", "uv", "pip", "install", "--quiet", "--python", sys.executable, "--link-mode=copy",
+        "--target", made / LIBRARIES, "--python-version", PYTHON, "--only-binary=:all:",
+        "-c", constraints, "-r", requirements, "PyYAML",
     )  # fmt: skip
     made.rename(folder)
-
-
-def _list_pins(constraints: Path) -> list[str]:
-    """Return the pins for the hosts' Python. pip would choose among them by the Python that runs it."""
-    of_hosts = {"python_version": PYTHON, "python_full_version": f"{PYTHON}.0"}
-    lines = constraints.read_text(encoding="utf-8").splitlines()
-    pins = [Requirement(line) for line in lines if not line.startswith("#")]
-    return [f"{pin.name}{pin.specifier}" for pin in pins if not pin.marker or pin.marker.evaluate(of_hosts)]
 
 
 def _run(*command: str | Path) -> None:
