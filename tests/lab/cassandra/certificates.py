@@ -71,6 +71,7 @@ def write(folder: Path, hosts: list[str]) -> None:
 def context(folder: Path) -> ssl.SSLContext:
     """What a client connects with: the authority, and the client's certificate."""
     made = ssl.create_default_context(cafile=str(folder / AUTHORITY))
+    made.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Java is not strict, and Python is since 3.13.
     # Cassandra 2.2 offers only what is not in Python's own list.
     made.set_ciphers("DEFAULT")
     made.load_cert_chain(folder / CLIENT, folder / CLIENT_KEY)
