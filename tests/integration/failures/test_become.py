@@ -19,6 +19,7 @@ from typing import NamedTuple
 import ansible.plugins.become
 import pytest
 import yaml
+from ansible.plugins.become import sudo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ansible_errors import (
     refuse_failed_or_unreachable_host,
 )
@@ -85,6 +86,10 @@ def saying(method: str, words: str, found: str, do: str, **more) -> Case:
 
 NOT_ALLOWED = ("does not allow this login to run /bin/sh as that user", "For sudo, see 'On the nodes")
 WANTS_PASSWORD = ("requires a password", "--ask-become-pass")
+UNKNOWN_PROMPT = ("shows a prompt", "ansible_become_exe")
+SENT = ("has not accepted the password", "right password", 1)
+KNOWS_SUDO_RS = "check_password_prompt" in vars(sudo.BecomeModule)
+"""Whether this ansible-core recognizes the prompt of sudo-rs, as 2.22 does."""
 CASES = {
     **{f"{method}-ends": refusing(method, "exit 1") for method in METHODS},
     "sudo-not-listed": Case(
@@ -100,7 +105,8 @@ RARER_CASES = {
     "echoed": Case("pmrun", "ask 'Enter UPM user password:'; echo $ANSWER; exit 1", '"********"', "right password", 1),
     "sudo-rs-denies": saying("sudo", "sudo-rs: I'm sorry ops. I'm afraid I can't do that", *NOT_ALLOWED),
     "sudo-rs-local": saying("sudo", "interactive authentication is required", *WANTS_PASSWORD, connection="local"),
-    "sudo-rs-asks": Case("sudo", 'ask "[sudo: $PROMPT] Password: "', "shows a prompt", "ansible_become_exe"),
+    "sudo-rs-asks": Case("sudo", 'ask "[sudo: $PROMPT] Password: "', *(SENT if KNOWS_SUDO_RS else UNKNOWN_PROMPT)),
+    "sudo-asks": Case("sudo", "ask 'Token: '", *UNKNOWN_PROMPT),
     "sudo-no-password": saying("sudo", "sudo: a password is required", *WANTS_PASSWORD),
     "sudo-no-terminal": saying("sudo", "sudo: sorry, you must have a tty to run sudo", "terminal", "requiretty"),
     "sudo-no-user": saying("sudo", "sudo: unknown user orders", "the user to become", "ansible_become_user"),
