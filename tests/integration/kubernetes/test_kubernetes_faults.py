@@ -148,10 +148,10 @@ def test_pods_that_start_while_the_plan_reads_are_strangers_to_that_run_alone(la
             killed.go_on("begin-reverse_start_first")
             until(workload.pods, workload.described)
             killed.kill_with_all()
-            run = services.begin("reverse.yml", breakpoints=("plan",))
-            run.wait_at("plan")
+            run = services.begin("reverse.yml", breakpoints=("before-plan",))
+            run.wait_at("before-plan")
         await_timestamps(workload, workload.pod_names())
-        run.go_on("plan")
+        run.go_on("before-plan")
 
         assert not run.wait().ok and f"If you find none, stop {workload.name}." in run.below_recap, run.tail
 

@@ -25,7 +25,8 @@ description:
     C(begin-STEP) is before the first task of the step, C(end-STEP) after its last task, whatever follows.
     C(before-STEP-TASK) is before a task of the step, C(after-STEP-TASK) after its first result that changed something;
     its name is written with a hyphen for whatever is no letter. C(past-STEP-TASK) is when all hosts have given their
-    results of it, if one of them changed something. C(plan) is when the nodes were read, and the stores were not yet.
+    results of it, if one of them changed something.
+    C(before-plan) is when the nodes were read, and the stores were not yet.
   - At such a moment the whole run waits, from the file MOMENT.reached in the folder to the file MOMENT.go. A test may
     kill it there.
 """
@@ -101,7 +102,7 @@ class CallbackModule(CallbackBase):
         step = None if file in AROUND_A_STEP else variables.get("timelock_step")
         self._write(event="task", name=task.name, file=file, step=step)
         if task.action == "atlasdb.timelock.fleet_plan":
-            self._pass("plan")
+            self._pass("before-plan")
         if step:
             if step != self._step:
                 if self._step:
