@@ -51,10 +51,10 @@ def environment_key() -> str:
     return digest.hexdigest()[:12]
 
 
-def run(command: list[str], log: Path, lock: int) -> bool:
+def run(command: list[str], log: Path, lock: int, env: dict[str, str] | None = None) -> bool:
     """Run it with its output in the log. It keeps the lock, so that it cannot outlive a killed parent unnoticed."""
     with log.open("ab") as output:
-        done = subprocess.run(command, cwd=ROOT, stdout=output, stderr=output, pass_fds=[lock], check=False)
+        done = subprocess.run(command, cwd=ROOT, stdout=output, stderr=output, env=env, pass_fds=[lock], check=False)
     return done.returncode == 0
 
 
@@ -76,11 +76,10 @@ def read_pip_settings(python: str) -> dict[str, str]:
     return {name: value.replace("\\n", " ").strip() for name, value in settings}
 
 
-def share_pip_settings_with_uv(python: str) -> None:
-    """Set the variables that make uv use the user's package index, since it reads none of pip's settings."""
-    for name, value in read_pip_settings(python).items():
-        if name in OF_PIP:
-            os.environ.setdefault(OF_PIP[name], value)
+def build_uv_environment(python: str) -> dict[str, str]:
+    """Return the variables with which uv uses the user's package index, since it reads none of pip's settings."""
+    of_pip = {OF_PIP[name]: value for name, value in read_pip_settings(python).items() if name in OF_PIP}
+    return {**of_pip, **os.environ}
 
 
 def install(stage: str, environment: Path, log: Path, lock: int) -> None:
@@ -89,7 +88,6 @@ def install(stage: str, environment: Path, log: Path, lock: int) -> None:
     unfinished = environment / f"{UNFINISHED}{stage}"
     unfinished.touch()
     python = str(environment / "bin/python")
-    share_pip_settings_with_uv(python)
     commands = []
     if not (environment / "bin/uv").exists():
         commands.append([python, "-m", "pip", "install", "--no-input", f"--constraint={LAB}", "uv"])
@@ -100,7 +98,8 @@ def install(stage: str, environment: Path, log: Path, lock: int) -> None:
         constraints = environment / "oldest.txt"
         constraints.write_text((ROOT / "requirements.txt").read_text().replace(">=", "=="))
     commands[-1] += [f"--constraint={constraints}", *(f"--requirement={name}" for name in STAGES[stage])]
-    if not all(run(command, log, lock) for command in commands):
+    env = build_uv_environment(python)
+    if not all(run(command, log, lock, env) for command in commands):
         say("".join(log.read_text(errors="replace").splitlines(keepends=True)[-20:]))
         sys.exit(f"The installation has failed; its whole output is in {log}")
     unfinished.rename(environment / f"installed-{stage}")

@@ -17,7 +17,7 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from tools.build_environment import share_pip_settings_with_uv
+from tools.build_environment import build_uv_environment
 
 TESTS = Path(__file__).resolve().parents[2]
 SUITE = "bookworm"
@@ -129,18 +129,18 @@ def _build(folder: Path, packages: Sequence[str]) -> None:
     _run(*bootstrap, f"--include={','.join(packages)}", *hooks, SUITE, made)
     requirements, constraints = _requirements()
     # pip would choose the packages by the Python that runs it, whatever --python-version says.
-    share_pip_settings_with_uv(sys.executable)
     _run(
         sys.executable, "-m", "uv", "pip", "install", "--quiet", "--python", sys.executable, "--link-mode=copy",
         "--target", made / LIBRARIES, "--python-version", PYTHON, "--only-binary=:all:",
         "-c", constraints, "-r", requirements, "PyYAML",
+        env=build_uv_environment(sys.executable),
     )  # fmt: skip
     made.rename(folder)
 
 
-def _run(*command: str | Path) -> None:
+def _run(*command: str | Path, env: dict[str, str] | None = None) -> None:
     done = subprocess.run(
-        command, capture_output=True, text=True, timeout=BUILD_SECONDS, check=False, stdin=subprocess.DEVNULL
+        command, capture_output=True, text=True, timeout=BUILD_SECONDS, check=False, stdin=subprocess.DEVNULL, env=env
     )
     if done.returncode:
         why = (done.stderr.strip().splitlines() or ["it says nothing"])[-1]
