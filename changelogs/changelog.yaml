@@ -1597,9 +1597,6 @@ releases:
       - After several faults in one run, a printed command can be refused, or leave
         a node down until a lost host is back. ``docs/maintainers/simulator.md`` says
         how often the simulator finds that.
-      - With ansible-core 2.22, a play of your own that has ``serial`` must not call the
-        entry points ``automated``, ``reverse`` and ``rename`` with ``import_role``. Use
-        ``include_role``, or the entry point ``handover``.
       - Version 1.0.0 cannot end a run on a store that a rehearsal has closed. Do
         not go back to it.
       minor_changes:

@@ -27,7 +27,7 @@
     - name: Rehearse
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
-        # The steps are in the role's rehearse.yml, or in rolling.yml for one node at a time.
+        # The steps are in the role's procedures/rehearse.yml, or in rolling.yml for one node at a time.
         tasks_from: "{{ timelock_entry_point }}.yml"
         rolespec_validate: false
       # Ansible merges includes that differ only in tasks_from, and would give all services of a wave one of the files.
@@ -35,7 +35,8 @@
         - >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
              else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
-             else hostvars['localhost'].timelock_procedures[atlasdb_service_name] }}
+             else (hostvars['localhost'].timelock_procedures[atlasdb_service_name]
+                   | atlasdb.timelock.handover_steps).files | first }}
       loop_control: {loop_var: timelock_entry_point}
       when: not ansible_check_mode
 

@@ -26,9 +26,10 @@
     - name: Rename
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
+        # The steps are in the role's procedures/rename.yml.
         tasks_from: >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
-             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'rename' }}.yml
+             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'handover' }}.yml
         rolespec_validate: false
       when: not ansible_check_mode
 

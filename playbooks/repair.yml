@@ -58,7 +58,7 @@
         tasks_from: >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
              else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
-             else 'handover' if timelock_repair_action | default('') else 'migrate' }}.yml
+             else 'handover' if timelock_repair_action | default('') else 'procedures/migrate' }}.yml
         rolespec_validate: false
       when: not ansible_check_mode
 

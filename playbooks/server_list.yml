@@ -28,7 +28,7 @@
         name: atlasdb.timelock.timelock
         tasks_from: >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
-             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'new_list' }}.yml
+             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'procedures/new_list' }}.yml
         rolespec_validate: false
       when: not ansible_check_mode
 

@@ -36,7 +36,7 @@ def number_quotes(page: str, tasks: str) -> str:
 def find_outdated() -> dict[Path, str]:
     """Return the right text of each file that has a wrong number."""
     texts = {path: number_titles(path.read_text(encoding="utf-8")) for path in TASKS.rglob("*.yml")}
-    texts[PAGE] = number_quotes(PAGE.read_text(encoding="utf-8"), texts[TASKS / "migrate.yml"])
+    texts[PAGE] = number_quotes(PAGE.read_text(encoding="utf-8"), texts[TASKS / "procedures/migrate.yml"])
     return {path: text for path, text in texts.items() if text != path.read_text(encoding="utf-8")}
 
 

@@ -106,7 +106,7 @@ ROLLBACK = Procedure(
     name=action_plan.ROLL_BACK,
     direction=action_plan.ROLL_BACK,
     playbook="reverse.yml",
-    task_file="reverse",
+    task_file="procedures/reverse",
     starts_on=TimestampSource.NAMESPACE,
     ends_on=TimestampSource.EMBEDDED,
     outcome=action_plan.ROLLED_BACK,
@@ -121,7 +121,7 @@ MIGRATION = Procedure(
     name=action_plan.MIGRATE,
     direction=action_plan.MIGRATE,
     playbook="migrate.yml",
-    task_file="migrate",
+    task_file="procedures/migrate",
     starts_on=TimestampSource.EMBEDDED,
     ends_on=TimestampSource.NAMESPACE,
     outcome=action_plan.MIGRATED,
@@ -130,7 +130,7 @@ MIGRATION = Procedure(
     partial_result="Its store is migrated",
     undone_by=AUTOMATIC_ROLLBACK,
 )
-CLIENT_MIGRATION = replace(MIGRATION, name="automated", task_file="automated")
+CLIENT_MIGRATION = replace(MIGRATION, name="automated", task_file="procedures/automated")
 """The migration in which the first client to start invalidates the store."""
 REPAIR = replace(MIGRATION, playbook="repair.yml")
 """The procedure that finishes a migration which somebody has begun by hand."""
@@ -139,14 +139,14 @@ REHEARSAL = Procedure(
     name=action_plan.REHEARSE,
     direction=action_plan.MIGRATE,
     playbook="rehearse.yml",
-    task_file="rehearse",
+    task_file="procedures/rehearse",
     starts_on=TimestampSource.EMBEDDED,
     ends_on=TimestampSource.EMBEDDED,
     outcome=action_plan.REHEARSED,
     check_mode_outcome="would be rehearsed",
     participle="rehearsed",
 )
-ROLLING_REHEARSAL = replace(REHEARSAL, name=action_plan.ROLLING, task_file="rolling")
+ROLLING_REHEARSAL = replace(REHEARSAL, name=action_plan.ROLLING, task_file="procedures/rolling")
 
 RENAME_BACK = Procedure(
     name="rename back",
@@ -161,13 +161,13 @@ RENAME_BACK = Procedure(
     partial_result="Its namespace is renamed",
 )
 """The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
-NAMESPACE_RENAME = replace(RENAME_BACK, name=action_plan.RENAME, task_file="rename", undone_by=RENAME_BACK)
+NAMESPACE_RENAME = replace(RENAME_BACK, name=action_plan.RENAME, task_file="procedures/rename", undone_by=RENAME_BACK)
 
 SERVER_LIST_CHANGE = Procedure(
     name=action_plan.NEW_SERVER_LIST,
     direction=action_plan.NEW_SERVER_LIST,
     playbook="server_list.yml",
-    task_file="new_list",
+    task_file="procedures/new_list",
     starts_on=TimestampSource.NAMESPACE,
     ends_on=TimestampSource.NAMESPACE,
     outcome="given the list",
@@ -188,7 +188,7 @@ RESTORATION = Procedure(
     name=action_plan.RESTORE_NODES,
     direction="",
     playbook="abort.yml",
-    task_file="abort",
+    task_file="procedures/abort",
     starts_on=None,
     ends_on=None,
     outcome=action_plan.WAS_RESTORED,
@@ -204,7 +204,7 @@ ONLINE_REPAIR = Procedure(
     name=action_plan.REPAIR_ONLINE,
     direction=action_plan.MIGRATE,
     playbook="repair.yml",
-    task_file="repair",
+    task_file="procedures/repair",
     starts_on=None,
     ends_on=None,
     outcome=action_plan.REPAIRED,
@@ -215,7 +215,7 @@ ONLINE_REPAIR = Procedure(
 BOUND_RAISE = replace(
     ONLINE_REPAIR,
     name=action_plan.RAISE_BOUND,
-    task_file="raise_bound",
+    task_file="procedures/raise_bound",
     starts_on=TimestampSource.EMBEDDED,
     ends_on=TimestampSource.EMBEDDED,
 )

@@ -68,6 +68,30 @@ def test_an_import_whose_condition_only_the_nodes_define_migrates_them(lab, tmp_
         services.assert_migrated()
 
 
+@pytest.mark.long("faults")
+def test_imported_entry_points_move_every_service_although_the_batches_differ(lab, tmp_path):
+    """The first batch has one service, whose first node may act for all. The second has two, where it may not."""
+
+    def run_in_batches(direction):
+        variables = {"timelock_direction": direction, "timelock_applied_plan": "", "timelock_idle_seconds": 1}
+        play = {"gather_facts": False, "vars": variables}
+        procedure, verdict = ({"import_role": {"name": ROLE, "tasks_from": name}} for name in (direction, "verdict"))
+        plays = [
+            {"import_playbook": "atlasdb.timelock.plan", "vars": variables},
+            {**play, "hosts": "atlasdb_services", "serial": [1, 2], "tasks": [procedure]},
+            {**play, "hosts": "atlasdb_services:localhost", "tasks": [verdict]},
+        ]
+        run = _play(services, tmp_path / "own.yml", plays)
+        assert run.ok, run.tail
+
+    with fleet(lab, tmp_path / "fleet", 1, 1, 1, rate=2) as services:
+        run_in_batches("migrate")
+        services.assert_migrated()
+
+        run_in_batches("reverse")
+        services.assert_as_before()
+
+
 def test_a_clean_up_that_is_gone_is_named_before_the_run(services, tmp_path):
     run = services.refused("-e", f"timelock_cleanup_tasks={tmp_path / 'gone.yml'}")
     assert f"timelock_cleanup_tasks names {tmp_path / 'gone.yml'}, which is no file" in run.below_recap, run.tail

@@ -19,7 +19,7 @@ __all__ = ["lab"]
 
 ROLES = playbooks.ROOT / "roles"
 DANGEROUS = {
-    "the_invalidation": ("timelock/tasks/migrate.yml", 5),
+    "the_invalidation": ("timelock/tasks/procedures/migrate.yml", 5),
     "the_start": ("atlasdb/tasks/start.yml", 0),
     "the_stop": ("atlasdb/tasks/stop.yml", -1),
 }

@@ -27,7 +27,7 @@
     - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml
 
-# From here on the service goes as in reverse.yml or rename.yml.
+# From here on the service goes as in procedures/reverse.yml or procedures/rename.yml.
 - name: Keep the results of the first attempt for the verdict
   ansible.builtin.set_fact:
     timelock_first_attempt: "{{ hostvars[inventory_hostname] | atlasdb.timelock.registered_results }}"

@@ -176,6 +176,24 @@ def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
     assert [heading for heading in headings if f" {heading}" not in titles] == []
 
 
+def list_imported(name):
+    """The tasks that a play gets if it imports this file."""
+    for task in tasks(name):
+        for one in (task, *task.get("block", [])):
+            imported = one.get("ansible.builtin.import_tasks")
+            yield from list_imported(imported) if imported else [one]
+
+
+def test_no_entry_point_imports_a_task_whose_run_once_depends_on_the_batch():
+    """With serial, ansible-core 2.22 would keep the first batch's value, and skip steps of later services."""
+    depending = {
+        path.relative_to(TASKS).parent.name
+        for path in TASKS.rglob("*.yml")
+        if any("timelock_is_only_service" in str(task.get("run_once")) for task in list_imported(path))
+    }
+    assert "procedures" in depending and "" not in depending
+
+
 def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
     """Otherwise a hook, a fence or putting back would be done for the first node alone."""
     outer = [task for path in TASKS.rglob("*.yml") for task in tasks(path)]
