@@ -100,6 +100,7 @@ def test_stores_as_people_leave_them_are_loaded_or_refused_as_by_the_client(samp
     assert len({sample.content for sample in compare(edited)}) <= len(files) / 200
 
 
+@pytest.mark.long("draws")
 def test_mutated_stores_are_loaded_or_refused_as_by_the_client_and_few_are_not_checked(
     samples, library, compare, tmp_path
 ):

@@ -581,6 +581,7 @@ def noticed(request, tmp_path_factory):
     return json.loads((folder / NOTICED_FILE).read_text())
 
 
+@pytest.mark.long("lab")
 @pytest.mark.parametrize("name", GUARDS)
 def test_without_it_a_test_fails(noticed, name):
     assert noticed[name], f"{GUARDS[name].test} passes without it, or fails with it too"

@@ -54,6 +54,7 @@ def there_and_back(store, before: dict) -> None:
     require_same_store(before["identity"], store.identity())
 
 
+@pytest.mark.long("draws")
 def test_whatever_is_withheld_the_bound_moves_or_the_plan_names_the_grant_that_helps(database, opened):
     """Each word of the store's code that is a function, view or table of the server's is tried."""
     database.run("CREATE TABLE _punch (row_name bytea, ts int8)")

@@ -347,6 +347,7 @@ def compare(database, jdbc, hosts=("127.0.0.1",), client=(), **settings):
     return jdbc.connects(url), findings
 
 
+@pytest.mark.long("draws")
 def test_no_setting_with_which_the_real_driver_connects_is_refused(database, jdbc):
     """The server admits the node, and then only its second address. A failure is refused, or names the setting."""
     local = {"localSocketAddress": "127.0.0.5"}
@@ -384,7 +385,14 @@ def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
             standby.stop()
 
 
-@pytest.mark.parametrize(("version", "driver"), [("0.76.0", "9.4.1209"), ("0.540.0", "42.2.1"), ("0.905.0", "42.7.8")])
+@pytest.mark.parametrize(
+    ("version", "driver"),
+    [
+        pytest.param("0.76.0", "9.4.1209", marks=pytest.mark.long("faults")),
+        pytest.param("0.540.0", "42.2.1", marks=pytest.mark.long("faults")),
+        ("0.905.0", "42.7.8"),
+    ],
+)
 def test_the_advice_on_a_standby_works_with_the_driver_that_the_client_brings(database, tmp_path, version, driver):
     client = {"version": version}
     hosts = ("127.0.0.2", "127.0.0.1")
