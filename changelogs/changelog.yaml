@@ -1696,6 +1696,13 @@ releases:
         nodes under ``leaders``, and has its own ``localServer``. If not, follow "Several
         elections" in ``docs/leader-blocks.md``. The advice now names the node's place
         in the election, or says how it leaves the service.
+      - 1.1.0 could make timestamps go back in a rollback that was resumed twice. The
+        second resume forgot a node that had left the inventory during the rollback,
+        and could start another node with the same ``localServer``. Both could lead
+        once the first was back. To tell, check that each node, also one that has left
+        the inventory, has its own ``localServer``. If not, follow "Several elections"
+        in ``docs/leader-blocks.md``. Such a node now counts until the run has finished,
+        or you name it in ``timelock_confirmed_down``.
       - 1.1.0 could make timestamps go back through the repair ``invalidate``. It
         took an embedded process for a client of TimeLock if the node had its new
         file, and a connection to any host on TimeLock's port number, such as 443.

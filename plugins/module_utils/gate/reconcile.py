@@ -119,13 +119,15 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
         nodes=sources,
         used=used,
         permitted={},
-        retired=_list_retired(store, sources, nodes),
+        retired=_list_retired(store, entry, sources, nodes),
         confirmed_down=sorted(confirmed),
         voters=_collect_voters(store, sources, nodes),
     )
 
 
-def _list_retired(store: StoreReading, sources: Mapping[str, str], inventory: Collection[str]) -> list[str]:
+def _list_retired(
+    store: StoreReading, entry: Mapping[str, Any], sources: Mapping[str, str], inventory: Collection[str]
+) -> list[str]:
     """Return the embedded nodes that have left the ``inventory``, and now count as unknown clients.
 
     Rule 3 ignores them, so that a machine which was scrapped long ago blocks no run. The rules for unknown clients
@@ -139,7 +141,10 @@ def _list_retired(store: StoreReading, sources: Mapping[str, str], inventory: Co
     if store.unfinished and may_be_live:
         # The unfinished run has begun with these nodes, and the store would still serve them. They must be stopped.
         begun_with = store.record.get("nodes", ())
-        return [name for name in unlisted if name not in begun_with]
+        # Each run that goes on records its own inventory there. So a node also stays if the last lock has not retired
+        # it. An entry that is missing, or has no such list, says nothing about that.
+        retired_before = entry.get("retired", unlisted)
+        return [name for name in unlisted if name not in begun_with and name in retired_before]
     return unlisted
 
 

@@ -367,6 +367,10 @@ CASES = {
          Restore(((TIMELOCK, "early"),), events=(Event("time_out", None, "quiet_stop", 2),), prefers_alternative=True)],
         Edit("procedures/failure/recover.py", "_would_restore_onto_lost_timelock(inputs):", "False:"),
     ),
+    "a second resume still counts a node that has left the inventory during the rollback": _case(
+        [MIGRATE, killed("reverse.yml", "reverse_restore"), Event("add_embedded"), Event("die_and_drop", ONE)],
+        Edit(_RECONCILE, "name in retired_before", "True"),
+    ),
     "the held file of a repair offers no release": _case(
         [Backup("early", is_busy=True),
          Restore(((TABLE, "early"),), events=(Event("kill", None, "raise_bound"),), follows_held_files=True)],
