@@ -317,6 +317,15 @@ def test_a_node_without_a_former_file_does_not_serve_alone_while_the_others_may_
     assert serving(simulation) == dict.fromkeys((TWO, THREE))
 
 
+def test_the_operator_does_not_start_the_old_image_beside_a_node_that_has_led_alone_since_the_rollback():
+    rollback = Command("reverse.yml", (Event("die", ONE, "reverse_restore"),))
+    resume = Command(f"resume.yml -e timelock_confirmed_down={ONE}")
+    simulation = after(MIGRATE, Event("add"), rollback, resume, migrated={}, nodes=1, names_itself=True)
+    alone = serving(simulation)
+    simulation.replay([Event("replace", ONE)])
+    assert serving(simulation) == alone and len(alone) == 1
+
+
 def test_a_client_that_comes_between_the_check_of_sessions_and_the_reading_of_ts_keeps_the_nodes_held():
     simulation = after(Command("migrate.yml", (Event("start_stray", None, "read", 1),)))
     assert simulation.world.stray.client and not serving(simulation)

@@ -101,7 +101,7 @@ def start_from_outside(world, host, run, is_idle=False):
     # A rollback may have started a clone in this node's place, or the later of two that each lead alone.
     clones = [one for one in others if configuration and parse(one.content).local_server == configuration.local_server]
     has_lost_seat = any(map(world.serves, clones)) or (world.size == 1 and host.marker)
-    voters = [host, *others] if host.is_confirmed_down or has_lost_seat else [host]
+    voters = [host, *others] if host.is_confirmed_down or host.replaces_confirmed or has_lost_seat else [host]
     is_further_leader = configuration and not namespace and not all(_fits_election(world, one) for one in voters)
     may_be_live = world.store != INVALIDATED or (world.late and "embedded" in world.sides.get("permitted", {}).values())
     if not (is_further_leader and _is_unknown(host) and may_be_live):
@@ -387,8 +387,8 @@ def repair(_world, host, _run):
     host.defect, host.has_full_disk = None, False
 
 
-def _build(world, name, number, content, is_confirmed_down=False):
-    host = Host(name, number, is_confirmed_down=is_confirmed_down)
+def _build(world, name, number, content, is_confirmed_down=False, replaces_confirmed=False):
+    host = Host(name, number, is_confirmed_down=is_confirmed_down, replaces_confirmed=replaces_confirmed)
     world.hosts.append(host)
     world.hosts.sort(key=lambda one: one.number)
     deploy(world, host, content, None)
@@ -432,7 +432,7 @@ def reimage_from_smaller(world, host, _run):
 @fault("the host of {} is replaced by one with another name, from the old image", 3, BETWEEN, _has_seat)
 def replace(world, host, _run):
     destroy(world, host, None)
-    _build(world, _new_name(world), host.number, world.embedded_file(host))
+    _build(world, _new_name(world), host.number, world.embedded_file(host), replaces_confirmed=host.is_confirmed_down)
 
 
 def _may_grow(world, _host, _run):

@@ -195,6 +195,8 @@ class Host:
     has_foreign_file: bool = False
     """Whether its file has come from outside since a run last changed that."""
     is_confirmed_down: bool = False
+    replaces_confirmed: bool = False
+    """Whether it has come in place of a host that was confirmed down. A rollback may have given that place away."""
     epoch: int = 0
     """That of the latest run which has changed anything on it."""
     is_locked: bool = False
