@@ -1493,11 +1493,6 @@ releases:
         files or a copied record. Set ``timelock_adopt_namespace`` for a service that
         was migrated by hand, has no record and is down. You may also need it if the
         database has moved and all nodes were rebuilt.
-      - If a run needed ``timelock_accept_unproven`` for ``inventory-node-missing``,
-        and was killed before it held a node, give that option to the next run too.
-      - If a run was killed before it held a node, and a dead node has left the inventory
-        since, name that node in ``timelock_confirmed_down``. ``abort`` now needs
-        that too.
       - If the timestamp table has a trigger, rule or check, the service's role may
         need ``TEMPORARY`` on the database. That is PostgreSQL's default. The plan
         prints the grant if it is missing.

@@ -48,7 +48,7 @@ def decide_write(
     """
     seen = seen._replace(nodes=expire_readings(seen, now))
     sources = update_sources(store, seen, guard, now)
-    _require_whole_inventory(changes, sources, store, seen)
+    counted = _require_whole_inventory(changes, sources, store, seen)
     _require_no_pending_reactivation(changes, sources, store)
     allowed = _keep_fenced_service_on_record(changes, sources, store, seen)
 
@@ -71,24 +71,28 @@ def decide_write(
     # the next run sees the difference, and distrusts the entry.
     timeline = store.entry.get("timeline", store.identity.get("timeline"))
     of_store = restores.build_store_notes(store, changes, guard)
-    return Grant({**allowed, **of_store, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
+    entry = as_entry(sources, guard.epoch, timeline)
+    return Grant({**allowed, **counted, **of_store, "sides": entry}, permits, left_out)
 
 
 def _require_whole_inventory(
     changes: Mapping[str, Any], sources: Sources, store: StoreReading, seen: Observations
-) -> None:
+) -> dict[str, int]:
     """Rule 3: refuse to record the beginning of a procedure if the leader block names nodes that the run lacks.
 
     A run holds no node before this write has succeeded. So the refusal costs no outage, and every unfinished run has
-    passed the check, or had the operator's waiver.
+    passed the check, or had the operator's waiver. Return the field that tells a resumed run for how many nodes.
     """
     # Each run that is to stop the service, also a resumed one, first records its ``direction``. Later writes do not.
     begins_procedure = changes.get("unfinished") and "direction" in changes
-    if not begins_procedure or seen.accept_unproven:
-        return
+    if not begins_procedure:
+        return {}
     count = count_nodes(changes.get("service", "the service"), changes["direction"], sources, store, seen.nodes)
-    if count.refusal:
+    if count.refusal and not seen.accept_unproven:
         raise count.refusal
+    if store.unfinished and not count.leaders:
+        return {}  # Nothing was compared, so the unfinished run's number stands.
+    return {"leaders_counted": count.leaders}
 
 
 def _require_no_pending_reactivation(changes: Mapping[str, Any], sources: Sources, store: StoreReading) -> None:

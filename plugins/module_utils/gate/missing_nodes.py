@@ -22,12 +22,14 @@ from ..voters import Voter
 
 
 class Headcount(NamedTuple):
-    """What the comparison has found. Neither field is set if no node is missing, or nothing was to be compared."""
+    """What the comparison has found. No field is set if nothing was to be compared."""
 
     refusal: Refusal | None = None
     """Why a node must be missing. The operator's waiver lifts it."""
     is_partial: bool = False
     """Whether a placeholder hides a list of leaders, so that only its quorum was compared."""
+    leaders: int = 0
+    """How many nodes the leader block has at least. A run records that as ``leaders_counted``."""
 
 
 def count_nodes(service: str, direction: str, sources: Sources, store: StoreReading, nodes: Readings) -> Headcount:
@@ -44,6 +46,12 @@ def count_nodes(service: str, direction: str, sources: Sources, store: StoreRead
     # ``leader_count`` is None without a leader block, and 0 if a placeholder hides the list.
     listed = max([0, *(node.leader_count or 0 for node in members)])
     quorums_of_hidden_lists = [node.quorum for node in members if node.leader_count == 0]
+    # A list has at least as many nodes as its quorum.
+    quorum = max([0, *quorums_of_hidden_lists])
+    leaders = max(listed, quorum)
+
+    if _has_unfinished_run_counted(store, leaders):
+        return Headcount()
 
     in_inventory = sum(map(_count_processes, nodes.values()))
     # The operator answers for a node that is confirmed to be down, also if the inventory lacks it.
@@ -51,23 +59,20 @@ def count_nodes(service: str, direction: str, sources: Sources, store: StoreRead
 
     if listed > accounted_for:
         found = f"The leader block of {service} lists {listed} nodes, but the inventory has {in_inventory}."
-        return Headcount(Refusal("inventory-node-missing", found))
+        return Headcount(Refusal("inventory-node-missing", found), leaders=leaders)
 
-    # A list has at least as many nodes as its quorum.
-    quorum = max([0, *quorums_of_hidden_lists])
     if quorum > accounted_for:
         found = f"The leader block of {service} has the quorumSize {quorum}."
         found += f" The inventory has only {in_inventory} of its nodes."
-        return Headcount(Refusal("inventory-node-missing", found))
+        return Headcount(Refusal("inventory-node-missing", found), leaders=leaders)
 
-    return Headcount(is_partial=bool(quorums_of_hidden_lists))
+    return Headcount(is_partial=bool(quorums_of_hidden_lists), leaders=leaders)
 
 
 def _is_before_first_hold(direction: str, store: StoreReading, nodes: Readings) -> bool:
     """Return whether a migration, a rehearsal or a rollback is about to stop a service that no run has stopped.
 
-    Only then are the nodes counted. Every unfinished run has passed this check at its beginning, or had its waiver. It
-    is repeated if that costs nothing, but not where a refusal might keep a stopped service down.
+    Only then are the nodes counted, because a later refusal might keep a stopped service down.
     """
     if direction == "migrate" and store.state == ACTIVE:  # A rehearsal has that direction too.
         was_embedded = True
@@ -88,6 +93,16 @@ def _is_before_first_hold(direction: str, store: StoreReading, nodes: Readings) 
         if (node.source == EMBEDDED) != was_embedded:
             return False  # It has been moved already.
     return True
+
+
+def _has_unfinished_run_counted(store: StoreReading, leaders: int) -> bool:
+    """Return whether an unfinished run has found that many ``leaders`` in the inventory, or had a waiver for them.
+
+    Nodes that have left the inventory since are on record, and reconcile.py deals with them. So only a leader block
+    that has grown can name a node for which nobody has answered.
+    """
+    # A release before 1.2.0 has counted too, but has not recorded the number.
+    return bool(store.unfinished) and leaders <= store.record.get("leaders_counted", leaders)
 
 
 def _count_processes(node: NodeReading) -> int:

@@ -235,6 +235,8 @@ class RecordedRunState(TypedDict, total=False):
     """The ranges that earlier rollbacks have skipped: TimeLock's last timestamp, and the new bound. Since 1.0.0."""
     closed: bool
     """Whether a run other than a rollback answers for a closed store. Since 1.1.0."""
+    leaders_counted: int
+    """How many nodes of the leader block the run has found in the inventory, or had a waiver for. Since 1.2.0."""
     aborted: bool
     """Whether abort.yml has begun to undo the unfinished run. Since 0.5.0."""
 

@@ -243,6 +243,55 @@ def test_a_node_that_was_held_and_is_started_by_resume_is_missed_by_a_rename():
     assert simulation.screen.refused == ("inventory-changed",)
 
 
+_KILLED_BEFORE_A_HOLD = {
+    "migration": ((), killed("migrate.yml", "stop"), None),
+    "rehearsal": ((), killed("rehearse.yml", "stop"), None),
+    "rollback": ((MIGRATE,), killed("reverse.yml", "quiet_stop"), "orders"),
+}
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, POOLED, CASSANDRA])
+@pytest.mark.parametrize(("earlier", "run", "namespace"), _KILLED_BEFORE_A_HOLD.values(), ids=_KILLED_BEFORE_A_HOLD)
+def test_a_run_that_has_held_no_node_is_aborted_although_a_dead_node_has_left(earlier, run, namespace, setup):
+    simulation = after(*earlier, run, Event("die_and_drop", THREE), setup=setup)
+    world = simulation.world
+    clients = [host.client for host in world.hosts]
+    assert world.record.document["unfinished"] and not any(host.marker for host in world.hosts)
+
+    simulation.type("abort.yml")
+    assert not world.record.document["unfinished"], simulation.screen.text
+    assert serving(simulation) == dict.fromkeys((ONE, TWO), namespace)
+    assert [host.client for host in world.hosts] == clients
+
+    simulation.type(run.text)
+    assert "inventory-node-missing" in simulation.screen.refused
+
+
+@pytest.mark.parametrize(("playbook", "namespace"), [("migrate.yml", "orders"), ("rehearse.yml", None)])
+def test_a_run_that_had_a_waiver_for_a_missing_node_is_resumed_without_it(playbook, namespace):
+    simulation = after(Event("destroy", THREE), killed(playbook + VOUCHING, "stop"), RESUME)
+    assert not simulation.world.record.document["unfinished"], simulation.screen.text
+    assert serving(simulation) == dict.fromkeys((ONE, TWO), namespace)
+
+
+def test_a_killed_run_is_not_resumed_but_aborted_once_the_leader_block_has_outgrown_the_inventory():
+    simulation = after(killed("migrate.yml", "stop"))
+    world = simulation.world
+    for host in world.hosts:
+        world.write(host, CONFIG, world.embedded_file(host, size=4))
+    simulation.replay([Event("reboot", name) for name in (ONE, TWO, THREE)])
+
+    simulation.type("resume.yml")
+    assert "lists 4 nodes, but the inventory has 3" in simulation.screen.text
+    assert not any(host.marker for host in world.hosts)
+
+    printed = simulation.screen.offers[-1].command
+    assert printed.startswith("abort.yml")
+    simulation.type(printed)
+    assert not world.record.document["unfinished"], simulation.screen.text
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
+
+
 @pytest.mark.parametrize("first", ["migrate.yml", f"plan.yml -e timelock_confirmed_down={THREE}"])
 def test_printed_commands_migrate_without_a_dead_host_and_take_it_along_later(first):
     simulation = after(Event("die", THREE), Command(first))

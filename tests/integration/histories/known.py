@@ -299,7 +299,6 @@ CASES = {
          Command(f"migrate.yml -e timelock_confirmed_down={TWO},orders-104"),
          Command(f"reverse.yml -e timelock_confirmed_down={TWO},orders-104", (), 789957512)],
         NO_HEADCOUNT,
-        Edit("gate/missing_nodes.py", "if not node.serves:", "if True:"),
         is_hostile=True,
     ),
     "a migration that could not end for a wrong port is refused": _case(

@@ -11,7 +11,7 @@ from dataclasses import replace
 from ...gate.starts import LEFT_SOURCE
 from ...refusal import Refusal
 from ..action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK, ActionPlan
-from ..checks import fence
+from ..checks import configuration_checks, fence
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..timestamp_sources import check_way_back
@@ -19,6 +19,8 @@ from . import migrate, rename, rollback, server_list
 from .migrate import TIMELOCK_CHECKS
 
 _PLANNERS_BY_DIRECTION = {MIGRATE: migrate, ROLL_BACK: rollback, RENAME: rename, NEW_SERVER_LIST: server_list}
+_CHECKS_TO_COMPLETE = (*TIMELOCK_CHECKS, configuration_checks.check_inventory_has_all_leaders)
+"""The checks that a procedure needs only in order to be completed."""
 
 
 def plan_actions(service: ServiceFacts) -> ActionPlan:
@@ -35,11 +37,11 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
 def run_checks_of_aborted_procedure(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Run the checks of the procedure that is being aborted, except those that are only needed to complete it.
 
-    TimeLock is not checked, and the fence is checked for letting the old login in again.
+    TimeLock is not checked, and the fence is checked for letting the old login in again. The nodes are not counted
+    either: an abort changes no timestamp source, so it need not stop a node that the inventory lacks.
     """
-    checks = [
-        check for check in _PLANNERS_BY_DIRECTION[service.request.direction].CHECKS if check not in TIMELOCK_CHECKS
-    ]
+    planner = _PLANNERS_BY_DIRECTION[service.request.direction]
+    checks = [check for check in planner.CHECKS if check not in _CHECKS_TO_COMPLETE]
     checks = [fence.lets_the_old_login_in if check is fence.shuts_out_the_old_login else check for check in checks]
     return [finding for check in checks for finding in check(service, action_plan)]
 

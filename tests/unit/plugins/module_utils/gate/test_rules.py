@@ -389,8 +389,28 @@ def test_a_node_that_is_confirmed_down_counts_once_towards_the_leader_block(conf
     ],
 )
 def test_an_unfinished_run_is_refused_for_a_missing_node_only_if_it_has_stopped_none(third, code):
-    reading = store(ACTIVE, entry(each(EMBEDDED)), **MIGRATING)
+    reading = store(ACTIVE, entry(each(EMBEDDED)), **MIGRATING, leaders_counted=3)
     assert refusal_of(write, reading, changes=BEGINNING, nodes=of_five(**third)) == code
+
+
+@pytest.mark.parametrize(
+    ("of_record", "code"),
+    [({"leaders_counted": 5}, None), ({"leaders_counted": 4}, MISSING), ({"leaders_counted": 0}, MISSING), ({}, None)],
+    ids=["the same block", "a block that has grown", "a run that has not counted", "a run of an older release"],
+)
+def test_an_unfinished_run_is_refused_only_for_nodes_that_it_has_not_counted(of_record, code):
+    reading = store(ACTIVE, entry(each(EMBEDDED)), **MIGRATING, **of_record)
+    assert refusal_of(write, reading, changes=BEGINNING, nodes=of_five()) == code
+
+
+def test_a_waiver_for_missing_nodes_lasts_for_its_run_and_no_longer():
+    sides = entry(each(EMBEDDED))
+    begun = write(store(ACTIVE, sides), changes=BEGINNING, nodes=of_five(), accept_unproven="Two are scrapped.").changes
+    resumed = write(store(ACTIVE, sides)._replace(record=begun), changes=BEGINNING, nodes=of_five()).changes
+    assert {**begun, **resumed}["leaders_counted"] == 5
+
+    ended = store(ACTIVE, sides)._replace(record={**begun, "unfinished": False})
+    assert refusal_of(write, ended, changes=BEGINNING, nodes=of_five()) == MISSING
 
 
 # The fence and the bound
