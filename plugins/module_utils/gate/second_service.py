@@ -21,6 +21,7 @@ election keeps no service down. Rule 4 still checks the sessions before the sour
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 
 from ..proofs import SESSIONS, Stamp
 from ..readings import NOT_READ, Observations, Readings, StoreReading
@@ -47,8 +48,10 @@ def may_nodes_serve(sources: Sources, nodes: Readings) -> bool:
     known limit. Its sessions give it away before the source changes (rule 4).
     """
     may_run = list_nodes_that_may_run(sources, nodes)
+    if not _have_quorum(sources, may_run):
+        return False  # One of them may have been seen to serve, but that was before the others stopped.
     if 2 * len(may_run) < len(nodes):
-        return False  # Fewer than half elect no leader. Half may, since the inventory can have nodes beyond the list.
+        return False  # The inventory can have nodes beyond the list, which have no vote. So a minority is not enough.
 
     # Unread nodes are not enough. One must be seen to serve, or have this run's permit to start.
     return any(name in sources.permitted or nodes.get(name, NOT_READ).serves for name in may_run)
@@ -68,13 +71,17 @@ def may_nodes_elect(sources: Sources, nodes: Readings) -> bool:
         is_still_held = is_seen_held and name not in sources.permitted
         if source in (EMBEDDED, UNKNOWN) and not is_still_held:
             free.append(name)
+    return _have_quorum(sources, free)
 
+
+def _have_quorum(sources: Sources, names: Collection[str]) -> bool:
+    """Return whether the nodes with these ``names`` have enough votes to elect a leader."""
     # Each node has one vote, and a workload one more for each further pod.
-    further_pods = sum(max(voter.processes - 1, 0) for voter in sources.list_voters(free))
-    return len(free) + further_pods >= _find_smallest_quorum(sources)
+    further_pods = sum(max(voter.processes - 1, 0) for voter in sources.list_voters(names))
+    return len(names) + further_pods >= _find_smallest_quorum(sources)
 
 
-def _find_smallest_quorum(sources: Sources) -> float:
+def _find_smallest_quorum(sources: Sources) -> int:
     """Return the fewest votes with which any node on record becomes leader, and so takes a block.
 
     A new block is foreign if fewer nodes than this were free. If a quorum is hidden, the result is a guess. Too high a
@@ -86,7 +93,7 @@ def _find_smallest_quorum(sources: Sources) -> float:
     is_known = quorums and all(quorums)
     if is_known:
         return min(quorums)
-    return len(sources.nodes) / 2  # A quorum is hidden. AtlasDB insists on a majority, so half the nodes is the guess.
+    return len(sources.nodes) // 2 + 1  # A quorum is hidden. AtlasDB insists on a majority, so that is the guess.
 
 
 def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> int:

@@ -301,6 +301,11 @@ CASES = {
         NO_HEADCOUNT,
         is_hostile=True,
     ),
+    "one node of two has no quorum, and explains no block of an unknown client": _case(
+        [Command("migrate.yml", (Event("lose_ssh", TWO, "stop"), Event("start_stray", None, "put_back")))],
+        Edit(_SECOND, "not _have_quorum(sources, may_run)"),
+        nodes=2,
+    ),
     "a migration that could not end for a wrong port is refused": _case(
         [killed("migrate.yml", "report"), Event("name_a_port_too_many"), RESUME],
         Edit("planning/checks/node_checks.py", "goes_forward and node.answers_without_port"),

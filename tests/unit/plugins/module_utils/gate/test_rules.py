@@ -14,6 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.live_bound i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.locking import begin
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.recording import require_transition
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.second_service import may_nodes_serve
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import (
     SESSIONS_NOT_READ,
@@ -341,6 +342,30 @@ def test_the_sockets_of_some_nodes_prove_nothing_if_the_others_could_elect_a_lea
     sockets = [*stops(names)[:-1], *(proof("kvs_sockets", name) for name in names)]
     proofs = given(fresh("new", BOUND + 1), names)._replace(offline=sockets)
     assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides), proofs) == code
+
+
+@pytest.mark.parametrize(
+    ("leaders", "quorum", "inventory", "running", "may_serve"),
+    [
+        pytest.param(2, 2, 2, 1, False, id="one of two"),
+        pytest.param(2, 0, 2, 1, False, id="one of two, with a hidden quorum"),
+        pytest.param(4, 3, 4, 2, False, id="two of four"),
+        pytest.param(5, 3, 3, 2, False, id="two of three that are left of five"),
+        pytest.param(3, 2, 5, 2, False, id="two of five, of which only three vote"),
+        pytest.param(3, 2, 4, 2, True, id="two of four, of which only three vote"),
+        pytest.param(3, 2, 3, 2, True, id="two of three"),
+        pytest.param(3, 0, 3, 2, True, id="two of three, with a hidden quorum"),
+    ],
+)
+def test_nodes_that_were_seen_to_serve_explain_a_new_block_only_while_they_have_a_quorum(
+    leaders, quorum, inventory, running, may_serve
+):
+    names = [f"n{number}" for number in range(max(leaders, inventory))]
+    listed, known = tuple(names[:leaders]), names[:inventory]
+    voters = {name: Voter(name, LeaderBlock(name, listed, quorum)).as_data() for name in known}
+    on_record = {name: EMBEDDED if name in names[:running] else HELD for name in known}
+    nodes = dict.fromkeys(known, NodeReading(EMBEDDED, serves=True))
+    assert may_nodes_serve(Sources(on_record, [EMBEDDED], {}, voters=voters), nodes) == may_serve
 
 
 # The inventory
