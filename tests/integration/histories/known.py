@@ -47,6 +47,7 @@ FORGETTING = (
 _INSISTING_ON_THE_FENCE = Edit("planning/checks/fence.py", 'if state["enabled"] else _KNOWN', "if False else _KNOWN")
 NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
 NO_HEADCOUNT = Edit("gate/changes.py", "raise count.refusal", "pass")
+_SERVING_WITHOUT_QUORUM = Edit(_SECOND, "not _have_quorum(sources, may_run)")
 STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
 RELEASED = Event("release", TWO, "stop", 2)
 _BELIEVING_OLD_SOCKETS = (
@@ -291,6 +292,7 @@ CASES = {
         [Event("drop", TWO), Event("drop", ONE), Command("migrate.yml", (), 715155715),
          Command("reverse.yml", (), 317558546)],
         NO_HEADCOUNT,
+        _SERVING_WITHOUT_QUORUM,
         options=(FENCE,), setup=POOLED, is_hostile=True,
     ),
     "a killed run that has dropped its refusals leads no later run past nodes that the inventory lacks": _case(
@@ -299,11 +301,12 @@ CASES = {
          Command(f"migrate.yml -e timelock_confirmed_down={TWO},orders-104"),
          Command(f"reverse.yml -e timelock_confirmed_down={TWO},orders-104", (), 789957512)],
         NO_HEADCOUNT,
+        _SERVING_WITHOUT_QUORUM,
         is_hostile=True,
     ),
     "one node of two has no quorum, and explains no block of an unknown client": _case(
         [Command("migrate.yml", (Event("lose_ssh", TWO, "stop"), Event("start_stray", None, "put_back")))],
-        Edit(_SECOND, "not _have_quorum(sources, may_run)"),
+        _SERVING_WITHOUT_QUORUM,
         nodes=2,
     ),
     "a migration that could not end for a wrong port is refused": _case(
