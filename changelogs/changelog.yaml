@@ -1661,13 +1661,13 @@ releases:
         right. To tell, look in the nodes' logs and your deployments for a start with
         the old file since the rename. If you find one, follow "Timestamps went back".
         The plan and the last screen of a rename now say how to rule that out.
-      - 1.1.0 could make timestamps go back after a failed stop. If half of the nodes
-        kept running, such as one of two, it put a new block of the bound down to
-        them, although they had no quorum. It then restored the service beside the
-        unknown client that had taken the block. To tell, look for a run that failed
-        to stop some nodes, and for a job with the embedded file that ran at that
-        time. If you find both, follow "Timestamps went back". A run now compares
-        the running nodes with the quorum.
+      - 1.1.0 could make timestamps go back after a failed stop. It put a new block
+        of the bound down to nodes whose stop had only lost its answer, or that had
+        no quorum, like one node of two. It then restored the service beside the unknown
+        client that had taken the block. To tell, look for a run that failed to stop
+        some nodes, and for a job with the embedded file that ran at that time. If
+        you find both, follow "Timestamps went back". A run now checks the store's
+        sessions before such a restore.
       - 1.1.0 could make timestamps go back after a restore of an embedded service's
         tables, as by ``pg_restore --clean``. The status found no fault, and printed
         the command that starts a node. To tell, find out whether a node was started

@@ -47,7 +47,8 @@ def collect_observations(
         after = staged.get("after") or {}
         node = NodeReading(**inputs.readings.get(name, {}))
         nodes[name] = node._replace(
-            serves=node.serves and stop.get("code") != _HOST_IS_CONNECTED,
+            # The node was read before its stop, and even a stop that has failed or lost its answer may have ended it.
+            serves=node.serves and not was_task_sent(stop),
             staged_source=EMBEDDED if after.get("mode") == EMBEDDED else format_timelock_source(after.get("namespace")),
             staged_sha256=staged.get("sha256"),
             has_failed_stop=has_failed_by_itself(stop) and stop["code"] not in ("hook-failed", _HOST_IS_CONNECTED),

@@ -48,6 +48,7 @@ _INSISTING_ON_THE_FENCE = Edit("planning/checks/fence.py", 'if state["enabled"] 
 NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
 NO_HEADCOUNT = Edit("gate/changes.py", "raise count.refusal", "pass")
 _SERVING_WITHOUT_QUORUM = Edit(_SECOND, "not _have_quorum(sources, may_run)")
+_SERVING_AFTER_A_STOP = Edit("procedures/permits.py", "and not was_task_sent(stop)", "")
 STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
 RELEASED = Event("release", TWO, "stop", 2)
 _BELIEVING_OLD_SOCKETS = (
@@ -307,7 +308,18 @@ CASES = {
     "one node of two has no quorum, and explains no block of an unknown client": _case(
         [Command("migrate.yml", (Event("lose_ssh", TWO, "stop"), Event("start_stray", None, "put_back")))],
         _SERVING_WITHOUT_QUORUM,
+        _SERVING_AFTER_A_STOP,
         nodes=2,
+    ),
+    "a planner that stops one node of two cannot restore it beside an unknown client": _case(
+        [Command("migrate.yml", (Event("start_stray", None, "read"),), 165282715)],
+        _SERVING_WITHOUT_QUORUM,
+        nodes=2, is_hostile=True,
+    ),
+    "a node whose stop has lost its answer explains no block of an unknown client": _case(
+        [Command("migrate.yml", (Event("lose_answer", None, "stop"), Event("start_stray", None, "put_back")))],
+        _SERVING_AFTER_A_STOP,
+        nodes=1,
     ),
     "a migration that could not end for a wrong port is refused": _case(
         [killed("migrate.yml", "report"), Event("name_a_port_too_many"), RESUME],
