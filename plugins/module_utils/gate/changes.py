@@ -81,7 +81,9 @@ def _require_whole_inventory(
     """Rule 3: refuse to record the beginning of a procedure if the leader block names nodes that the run lacks.
 
     A run holds no node before this write has succeeded. So the refusal costs no outage, and every unfinished run has
-    passed the check, or had the operator's waiver. Return the field that tells a resumed run for how many nodes.
+    passed the check, or had the operator's waiver.
+
+    Return the fields to add to the record. ``leaders_counted`` lets a resumed run tell whether the block has grown.
     """
     # Each run that is to stop the service, also a resumed one, first records its ``direction``. Later writes do not.
     begins_procedure = changes.get("unfinished") and "direction" in changes
