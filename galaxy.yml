@@ -1,7 +1,7 @@
 ---
 namespace: atlasdb
 name: timelock
-version: 1.2.0
+version: 2.0.0
 readme: README.md
 authors:
   - the atlasdb.timelock authors

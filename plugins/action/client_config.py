@@ -12,6 +12,7 @@ from ..module_utils.client_config.node_facts import NodeConfig, diff_to_show, in
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.node.files.disk import sha256
 from ..module_utils.operations.client_config_info import CONFIG, TARGET
+from ..module_utils.refusal import Refusal
 from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.journalled import Journalled
 from ..plugin_utils.actions.node_action import NodeAction
@@ -74,6 +75,9 @@ class ActionModule(Journalled, Rendering, NodeAction):
         before = node.read()
         anew = params["anew"] and node.can_be_made_anew
         new = node.anew() if anew else node.transformed(embedded, namespace, params["new_list"])
+        # For a step of the roles, the plan has decided whether the run can be refused for these.
+        if "timelock_step" not in task_vars and (effects := node.list_side_effects(new)):
+            raise Refusal.from_data(effects[0])
         files, after = probe["files"], node.read(new)
         arguments = {
             **target,

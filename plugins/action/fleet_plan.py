@@ -122,7 +122,7 @@ class ActionModule(OperationAction):
             name = self._value_of(task_vars.get(CLEANUP_OPTION, ""))
         except AnsibleError:
             return plan  # The look at each node has refused a variable that cannot be read.
-        refusal = refuse_unloadable_clean_up(str(name), self._task, self._loader) if name else None
+        refusal = refuse_unloadable_clean_up(str(name), self._loader) if name else None
         if refusal is None:
             return plan
         if has_all_variables(task_vars, self._task):

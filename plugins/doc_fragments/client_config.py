@@ -87,6 +87,13 @@ options:
       - A Jinja2 template on the controller that renders the whole install configuration for TimeLock. The result is
         used instead of an edited file. It must meet the same rules, or it is refused with C(config-template).
     type: path
+  template_changes:
+    description: The keys outside AtlasDB's blocks that O(template) may change, such as V(server.maxThreads). If it
+      would change another, it is refused with C(config-template).
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
   new_login:
     description: The login that replaces the current one in the configuration for TimeLock.
     type: dict

@@ -106,6 +106,18 @@ _KVS = r"""
             otherwise.
         type: str
         choices: [disable, allow, prefer, require, verify-ca, verify-full]
+      channel_binding:
+        description: Whether PostgreSQL must prove by SCRAM's channel binding that it knows the password, as
+          the driver's C(channelBinding=require) demands.
+        type: bool
+        default: false
+        version_added: 2.0.0
+      is_administrator:
+        description: Whether O(kvs.user) may be another login than the service's, although O(kvs.service_user) does not
+          say so. Such a login's password is never sent in clear to a PostgreSQL whose certificate is not verified.
+        type: bool
+        default: false
+        version_added: 2.0.0
       verify_names:
         description: Whether a Cassandra host's certificate must have its address, or its name in O(kvs.hosts). By
           default it must.

@@ -28,9 +28,9 @@ options:
       - The proofs that the nodes are offline. They are RV(atlasdb.timelock.node_offline#module:proofs) of each node,
         and then RV(atlasdb.timelock.kvs_sessions_info#module:proof). The run that has the service's lock must have
         taken all of them.
-      - The sessions must have been checked after the last node was held. A C(kvs_sockets) proof for each node can
-        replace that check. M(atlasdb.timelock.node_offline) returns this proof for a store that does not list its
-        clients.
+      - The sessions must have been checked after the last node was held. For a store that does not list its clients,
+        M(atlasdb.timelock.node_offline) returns a C(kvs_sockets) proof. One for each node can replace that check. To
+        invalidate or open a live bound, you then also need a fence or O(accept_unproven).
     type: list
     elements: dict
     default: []

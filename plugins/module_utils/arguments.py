@@ -39,6 +39,8 @@ KVS = {
         "client_cert": {"type": "path"},
         "client_key": {"type": "path", "no_log": False},
         "sslmode": {"type": "str", "choices": ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]},
+        "channel_binding": {"type": "bool", "default": False},
+        "is_administrator": {"type": "bool", "default": False},
         "verify_names": {"type": "bool"},
         # True adds no check to sslmode and verify_names: client_config tightens those if the operator asks for it.
         "validate_certs": {"type": "bool", "default": True},
@@ -59,6 +61,8 @@ class Kvs(TypedDict, total=False):
     client_cert: str
     client_key: str
     sslmode: str
+    channel_binding: bool
+    is_administrator: bool
     validate_certs: bool
 
 

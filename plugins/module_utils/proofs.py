@@ -20,7 +20,7 @@ from typing import Any, TypedDict
 
 from .refusal import Refusal, advise_on_lock
 
-REASONS = ("accept_unproven", "accept_identity", "accept_start_risk", "accept_jump")
+REASONS = ("accept_unproven", "accept_identity", "accept_start_risk", "accept_jump", "accept_old_namespace")
 """The options whose value must be a reason."""
 
 _ANSWERS = ("true", "yes", "on", "y", "t", "1", "false", "no", "off", "n", "f", "0", "none", "null")

@@ -302,6 +302,7 @@ CODES = {
         " itself."
     ),
     "hook-failed": "Fix the task that failed. The next run repeats the task file on every node.",
+    "config-exposes-secret": "Let only the service read the file, or give the password as a placeholder.",
     "config-drifted": (
         "Find what changed the node's configuration after the migration, and keep it from doing so again. Do not"
         " restart the node by hand: the next migration gives it its file for TimeLock, and restarts it."

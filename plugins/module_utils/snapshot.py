@@ -227,6 +227,7 @@ class ConfigFileInfo(TypedDict, total=False):
     gid: int | None  # Its group.
     is_symlink: bool  # Whether it is a symbolic link.
     is_mount: bool  # Whether it is a mount point.
+    is_in_config_map: bool  # Only of a workload: whether it is in a ConfigMap, and not in a Secret. [2.0.0]
     writable: FileWritability  # Whether it can be replaced.
 
 
@@ -440,6 +441,7 @@ class ServicePostgresSettings(TypedDict):
     database: str | None  # The database, or a pooler's name for it.
     application: str  # How the application name of its sessions begins.
     sslmode: str | None  # As its driver has it.
+    password_guards: list[str]  # The settings that verify the server, and that a trial lacks. [2.0.0]
     ca_path: str | None  # The authority that it trusts.
     shows_certificate: bool  # Whether it has a client certificate.
     takes_first_server: bool  # Whether it uses the first server that admits it, even a standby. [1.1.0]
@@ -480,6 +482,7 @@ class PlannedConfigChange(TypedDict, total=False):
     changed: bool  # Whether there is a difference.
     files: list[str]  # Only in ``planned``: which of ``install`` and ``runtime`` differ.
     problems: list[FindingData]  # They count only if a run would make this change. [0.3.0]
+    side_effects: list[FindingData]  # The same, for what it would do to other settings and to secrets. [2.0.0]
 
 
 class LoginTestSession(TypedDict):

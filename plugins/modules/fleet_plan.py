@@ -57,7 +57,7 @@ options:
     type: bool
     default: false
   server_version:
-    description: The version of the TimeLock servers. The servers do not report it. An unsafe version is refused.
+    description: The version of the TimeLock servers, needed for those before 0.677.0. An unsafe version is refused.
     type: str
   repair:
     description: Whether to plan only the repair of manual migrations. See RV(services).

@@ -14,8 +14,8 @@ description:
   - An active bound below O(at_least) is raised, which needs no proof from TimeLock. Any other active bound keeps its
     number. If its store is closed, the call B(opens) it, unless you set O(raise_only) or O(guarded).
   - The module refuses with C(bound-contradicted) if O(at_least) and O(timelock_proof) are below a timestamp in the
-    table C(_punch), or below one that the record has from TimeLock. Only a raise by exactly 1 is exempt, of an active
-    bound or of one that is older than its record. That prepares a restored store for its invalidation.
+    table C(_punch), or below one that the record has from TimeLock. Only a raise of an active bound by exactly 1 is
+    exempt.
   - If the service has moved to TimeLock and its nodes are not proved stopped, the module watches C(_punch) for
     O(idle_seconds), unless the store lists its sessions and has none. It refuses with C(timelock-not-quiet) if a
     client writes.

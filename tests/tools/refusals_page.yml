@@ -174,9 +174,14 @@ The nodes' configuration:
         On Kubernetes, the file or its template does not come from a ConfigMap or a Secret that can be changed.
       do: |
         Deploy the workload with [a mutable copy](kubernetes.md#an-immutable-configuration).
+  config-exposes-secret: |
+    The run would write a password, such as `keyStorePassword`, into a file that every user can read, or into a
+    ConfigMap. For a file, the message has the `chmod`.
   config-template: |
     The template in `atlasdb_config_template` does not render a TimeLock configuration for this service, or is larger
     than 4 MiB. To see what the file should contain, run `plan --diff` without the template.
+
+    Or the template would change [a key outside AtlasDB's blocks](setups/templates.md#what-the-run-does-differently).
   config-version-unknown:
     - cause: |
         `atlasdb_version` is not set, and the names of the node's jar files do not show the version. The version decides
@@ -367,10 +372,19 @@ The store:
         The service's database sessions are read-only, so a node would not start again.
       do: |
         Have the administrator turn `default_transaction_read_only` off for the service's login.
+    - cause: |
+        A Cassandra keyspace has `durable_writes` off, so a power failure may undo the run's writes.
+      do: |
+        Run the printed `ALTER KEYSPACE`.
   kvs-denied:
     - cause: |
         The store rejects the login, or the login lacks [a right that the run needs](privileges.md). The message says
         which, and shows the statement that grants the right if it can.
+    - cause: |
+        The run has withheld a password from PostgreSQL. An unverified server asked for that of the run's own login in
+        clear, or the server lacks the channel binding that the service requires.
+      do: |
+        Check the address. [Set `ca_path`](setups/tls.md#for-the-database), or let the server ask for `scram-sha-256`.
     - cause: |
         During the outage, a Cassandra server denies a right because it was down when the right was granted.
       do: |
@@ -385,13 +399,20 @@ The store:
     primary.
   kvs-published: |
     The PostgreSQL database is published for logical replication, and a run would write to a table or column that a
-    subscriber lacks. Runs write their progress to a table of their own, and a rollback writes to a new column of the
-    timestamp table. The subscriber would stop, and its slot would retain all WAL. See
+    subscriber lacks. Runs write their progress to a table of their own, and a rehearsal or rollback adds a column to
+    the timestamp table. The subscriber would stop, and its slot would retain all WAL. See
     [Subscribers](replication.md#subscribers).
   kvs-identity:
     - cause: |
         The run has reached another database than the one that it saw before. It may be another server, a standby, an
         older copy or another table, and its bound may be too low.
+    - cause: |
+        PostgreSQL does not show a node's own connections, and the node seems to use another server, as after a
+        failover. It is connected where its file no longer leads, or `_punch` has no recent row from after this server's
+        start or promotion. Neither a reason nor a fence lifts this.
+      do: |
+        Restart no node. If the server or the service has just started, wait a minute. Otherwise find out which server
+        has the latest data.
     - cause: |
         The CQL port and the Thrift port that the run uses belong to different Cassandra clusters.
       do: |
@@ -428,6 +449,7 @@ The fence:
     - The new login is the same as the old one.
     - The new login sees other tables than the old one, or lacks [rights](setups/fence.md#the-logins-on-postgresql).
     - The new login does not work from the controller or from a node.
+    - PostgreSQL is [a release that loses the new login's default role](setups/fence.md#limits).
     - The old login is already disabled.
     - On Cassandra, the run cannot log in with the old login, so it could not verify later that this login is locked
       out.
@@ -517,7 +539,7 @@ The bound:
         Start no node. If the database was only moved, and has every commit, say so in `timelock_accept_identity`.
         Otherwise run [the repair `raise`](repairs.md#somebody-restored-a-backup).
     - cause: |
-        The database of a migrated service was restored from a backup that is older than its last run, and no node
+        The database of a migrated service is from a backup older than its last run, or has lost its record, and no node
         serves on TimeLock. If TimeLock was restored too, a node that starts now would repeat timestamps.
       do: |
         Start no node. Run the repair `invalidate` that the status prints, and then `resume`. If TimeLock was restored,
@@ -595,9 +617,8 @@ TimeLock:
     `timelock-behind-backup` can also appear if somebody began a migration by hand, and stopped after the invalidation.
     If no node is configured for TimeLock yet, the playbook `repair` can finish that migration.
   timelock-too-old: |
-    TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the run relies on
-    `timelock_server_version`. Without that variable, the run recognizes a server as too old only if it is older than
-    0.211.2.
+    TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the plan sends each
+    a request that exists since 0.677.0. If one does not accept it, `timelock_server_version` must name a safe version.
 
     A service with a newer AtlasDB library also needs a newer TimeLock, as the table shows. In the table, a TimeLock
     version without a prefix is the version of AtlasDB from which the servers were built. You find it in the name of the
@@ -605,7 +626,7 @@ TimeLock:
 
     | the service's client | the plan refuses a TimeLock below | the plan warns below |
     |---|---|---|
-    | any | `0.643.0`, `palantir-0.438.1` | `palantir-0.1161.0`: not known to be safe |
+    | any | `0.643.0`, `palantir-0.438.1`; `palantir-0.1161.0` if a server rejects that request | |
     | from 0.737.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0` |
     | from 0.754.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0`, `palantir-0.1295.0` |
     | from 0.1140.0 | `0.667.0`, `palantir-0.1161.0` | `0.677.0`, `palantir-0.1606.0` |
@@ -707,6 +728,8 @@ The nodes and their proofs:
     needs](maintainers/node-checks.md#what-a-start-needs), such as a database password that still works.
     `atlasdb_kvs_overrides` does not help, because it changes only how the collection connects to the database, and not
     how the node connects.
+
+    Or the node would restart [without a setting that it has now](setups/service-managers.md#limits).
   node-lost: |
     During the run, a node stopped responding to Ansible or missed a step. It may still be issuing timestamps. If the
     node is gone for good, see [A node is gone for good](lost-node.md#a-node-is-gone-for-good).
@@ -791,7 +814,8 @@ The nodes and their proofs:
         Remove that entry.
     - cause: |
         The running service does not write to this store, so the store is a copy or an abandoned table. Since AtlasDB
-        0.158.6, a client writes a timestamp to its store every minute.
+        0.158.6, a client writes a timestamp to its store every minute. Or an earlier run used another timestamp table,
+        and no write is seen in this one.
       do: |
         Find the service's real database and table, and set them in `atlasdb_kvs_overrides`.
     - cause: |
@@ -833,6 +857,19 @@ The nodes and their proofs:
       do: |
         If `--limit` leaves out a service on the same Cassandra, [plan all services](setups/large-fleet.md) first.
         Otherwise follow the message.
+    - cause: |
+        The store shows neither a connection of the service, nor a recent write. Or another role's code, such as a
+        trigger, would run with the rights of the run's login.
+      do: |
+        Check what the message names, and say so in `timelock_accept_unproven`.
+    - cause: |
+        A node was started with another file than the inventory names, or its last start undid a run's edit.
+      do: |
+        Correct the path or the start script, and rehearse.
+    - cause: |
+        A rename has no reason in `timelock_accept_old_namespace`.
+      do: |
+        See [Another namespace on TimeLock](rename.md#another-namespace-on-timelock).
   hook-failed: |
     A task failed in one of your [hooks](setups/hooks.md), the task files that run before a node's stop and after its
     start. If the hook before the stop failed, the run has undone its changes.
@@ -884,8 +921,7 @@ Automated migrations, rehearsals, repairs, rollbacks and renames:
   rehearsal-needs-outage: |
     You asked for a rehearsal that restarts one node at a time (`timelock_rehearse_rolling`), but this service cannot
     stay up while one node is down. A service survives the loss of one node only if `quorumSize`, under `leader` in its
-    configuration, is below the number of nodes. A rolling rehearsal is also refused together with
-    `timelock_rehearse_closes_store`, which needs all nodes down.
+    configuration, is below the number of nodes.
   repair-unsuitable: |
     `timelock_repair_action` names [a repair](repairs.md#repairs) that does not fit the state of the service's files and
     store.
@@ -912,6 +948,10 @@ Automated migrations, rehearsals, repairs, rollbacks and renames:
       do: |
         Keep one node, or one replica. Stop the others for good, and see [Several
         elections](leader-blocks.md#several-elections).
+    - cause: |
+        Placeholders in the former leader block could allow two leaders.
+      do: |
+        Check the values that the nodes would get today, and say so in `timelock_accept_unproven`.
   reverse-unfinished: |
     A rollback of this service is unfinished. Do not start a node by hand. TimeLock may have issued more timestamps in
     the meantime, and the rollback must first raise the bound above them.

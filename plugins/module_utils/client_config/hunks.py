@@ -19,15 +19,39 @@ import bisect
 from collections.abc import Sequence
 
 from .differences import CONTEXT_LINES, Hunk, LineEdit, find_changes, index_lines, join_hunks
-from .secrecy import Secrecy
 
 _NEAREST_PLACES = 20
 """At how many places above and below its own a hunk is tried. ``git apply`` takes the nearest place that fits."""
 
 
-def cut_into_hunks(old: Sequence[str], new: Sequence[str], secrecy: Sequence[Secrecy]) -> list[Hunk]:
-    """Return the hunks that turn the lines ``old`` into ``new``. ``secrecy`` is that of each old line."""
-    return _Cutter(old, new, secrecy).cut()
+def cut_into_hunks(old: Sequence[str], new: Sequence[str], is_masked: Sequence[bool]) -> list[Hunk]:
+    """Return the hunks that turn the lines ``old`` into ``new``. ``is_masked`` says that of each old line."""
+    return _Cutter(old, new, is_masked).cut()
+
+
+def has_masked_context(hunks: Sequence[Hunk], is_masked: Sequence[bool]) -> bool:
+    removed = {number for hunk in hunks for one in hunk.changes for number in range(one.old_start, one.old_end)}
+    return any(is_masked[number] and number not in removed for hunk in hunks for number in range(hunk.start, hunk.end))
+
+
+def cut_without_context(old: Sequence[str], new: Sequence[str], is_masked: Sequence[bool]) -> list[Hunk] | None:
+    """Return a hunk for each change, without the lines around it; None if they could land in a wrong place.
+
+    ``git apply`` without its option takes each such hunk for the end of the file. So one of them must have a line that
+    stands nowhere else, and keeps the patch from applying so. A hunk that only adds lines also replaces the line above
+    with itself, unless it adds top-level keys at the end anyway.
+    """
+    hunks = []
+    for change in find_changes(old, new):
+        only_adds = change.old_start == change.old_end
+        if only_adds and not (change.old_end == len(old) and _measure_depth(new[change.new_start]) == 0):
+            if change.old_start == 0 or is_masked[change.old_start - 1]:
+                return None
+            change = change._replace(old_start=change.old_start - 1, new_start=change.new_start - 1)
+        hunks.append(Hunk(change.old_start, change.old_end, [change]))
+    places = index_lines(old, 0, len(old))
+    is_pinned = any(len(places[line]) == 1 for one in hunks if one.end < len(old) for line in old[one.start : one.end])
+    return hunks if is_pinned else None
 
 
 class _Outline:
@@ -79,12 +103,12 @@ class _Outline:
 class _Cutter:
     """Applies the rules of this module to one file."""
 
-    def __init__(self, old: Sequence[str], new: Sequence[str], secrecy: Sequence[Secrecy]) -> None:
+    def __init__(self, old: Sequence[str], new: Sequence[str], is_masked: Sequence[bool]) -> None:
         paths: dict[tuple[int, str], int] = {}
         self._old = _Outline(old, paths)
         self._new = _Outline(new, paths)
         self._length = len(old)
-        self._secrecy = secrecy
+        self._is_masked = is_masked
         self._changes = find_changes(old, new)
         self._anchors = self._list_anchors()
 
@@ -139,13 +163,13 @@ class _Cutter:
     def _find_end(self, change: LineEdit) -> int:
         position = bisect.bisect_left(self._anchors, change.old_end)
         end = self._anchors[position] + 1 if position < len(self._anchors) else self._length
-        while end < min(change.old_end + CONTEXT_LINES, self._length) and self._secrecy[end] == Secrecy.NONE:
+        while end < min(change.old_end + CONTEXT_LINES, self._length) and not self._is_masked[end]:
             end += 1
         return end
 
     def _skip_plain_lines_up(self, start: int, limit: int) -> int:
         """Return ``start``, moved up over lines without a possible secret, but not above the line ``limit``."""
-        while start > max(limit, 0) and self._secrecy[start - 1] == Secrecy.NONE:
+        while start > max(limit, 0) and not self._is_masked[start - 1]:
             start -= 1
         return start
 
@@ -163,7 +187,7 @@ class _Cutter:
         """Return the ``hunk`` with more context, until it fits nowhere else or overlaps the hunk before it."""
         shifts = [shift for shift in self._old.find_fits(hunk, self._old.lines) if shift]
         while shifts and hunk.start >= max(free_from, 1):
-            if hunk.end < self._length and self._secrecy[hunk.end] <= self._secrecy[hunk.start - 1]:
+            if hunk.end < self._length and self._is_masked[hunk.end] <= self._is_masked[hunk.start - 1]:
                 added = hunk.end
                 hunk = hunk._replace(end=added + 1)
             else:

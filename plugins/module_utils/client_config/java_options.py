@@ -102,7 +102,10 @@ def find_option_path_in_block(name: str, pointer: str) -> list[str]:
     """
     keys, path = _split_option_name(name), list(parse_pointer(pointer))
     starts = [1] if keys[0] == "dw" else range(len(keys))
-    return next((keys[start + len(path) :] for start in starts if keys[start : start + len(path)] == path), [])
+    readings = [keys[start + len(path) :] for start in starts if keys[start : start + len(path)] == path]
+    # If the block is the whole file, only a key of AtlasDB shows where the prefix ends.
+    of_atlasdb = [reading for reading in readings if reading and reading[0] in (*_APPLIED_KEYS, *_PROTECTED_KEYS)]
+    return next(iter(of_atlasdb or readings), [])
 
 
 def _mark_value_set_by_option(block: Mapping, keys: list[str], option: str) -> Mapping:

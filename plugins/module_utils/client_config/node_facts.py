@@ -31,8 +31,9 @@ from .reading import EMBEDDED, LEADER, TIMELOCK, ClientConfig, read_config
 from .renaming import to_namespace
 from .reversal import Former, to_embedded
 from .server_list import replace_servers
+from .side_effects import check_secret_stays_private, refuse_unmeant_changes
 from .store_settings import NAMESPACE, given_of, with_placeholders
-from .templated import templated, without_comments
+from .templated import list_foreign_changes, templated, without_comments
 from .transform import SSL_OPTIONS, TimelockBlock, Transformed, tls_problems, to_timelock
 from .undone_edits import InstallFile, find_undone_edits
 
@@ -68,6 +69,8 @@ class NodeConfig:
         self.held = bool(probe["hold"])
         self._options = options
         self._rendered = rendered
+        self._unmeant: list[str] = []
+        self._files = files
         self._refuse_unreadable(files)
         self.why_unwritable = self._why_unwritable(files)
         self.names = files["install"]["path"], (files["runtime"] or {}).get("path", "")
@@ -258,7 +261,22 @@ class NodeConfig:
             return to_timelock(install, runtime, names=self.names, **self._about())
         before = self.read(Transformed(install, runtime, [], "", []))
         harmless = self._word_of_operator()["harmless_keys"]
-        return templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
+        made = templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
+        meant = self._options.get("template_changes") or ()
+        self._unmeant = list_foreign_changes(before, self.read(made), install, self._rendered, meant)
+        if self._unmeant:
+            # The plan refuses that. A run that must bring the service up edits the file instead, if it can be edited.
+            with contextlib.suppress(Refusal):
+                return to_timelock(install, runtime, names=self.names, **self._about())
+        return made
+
+    def list_side_effects(self, planned: Transformed) -> list[FindingData]:
+        """Return a refusal for each setting or secret that the files which ``transformed`` has ``planned`` endanger."""
+        findings = [refuse_unmeant_changes(self._unmeant) if self._unmeant else None]
+        findings.append(check_secret_stays_private(self._files["install"], self.install, planned.install_text))
+        if self._files["runtime"]:
+            findings.append(check_secret_stays_private(self._files["runtime"], self.runtime, planned.runtime_text))
+        return [finding.as_data() for finding in findings if finding]
 
 
 def _fill_in(files: Transformed, environment: dict[str, str]) -> Transformed:
@@ -329,6 +347,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             files = planned.changed_files
             look["planned"] = {"diff": planned.diff_redacted, "changed": bool(files), "files": files}
             look["planned"]["problems"] = node.list_undone_edits(planned)
+            look["planned"]["side_effects"] = node.list_side_effects(planned)
             if reverse:
                 embedded = node.read(planned)
                 look["config"].update(node.describe_election(embedded, planned))

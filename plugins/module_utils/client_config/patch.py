@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import io
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -17,10 +17,13 @@ from ..masking import MASK
 from ..refusal import Refusal
 from .differences import NO_FINAL_NEWLINE, find_changes, format_hunk
 from .documents import parse
-from .hunks import cut_into_hunks
+from .hunks import cut_into_hunks, cut_without_context, has_masked_context
 from .redaction import MaskedChange, mask
-from .secrecy import Secrecy
 
+_WITHOUT_CONTEXT = (
+    "# The lines around a change may be secrets, and are left out. So apply this only to an exact copy of the node's\n"
+    "# former files, and only once: git apply --unidiff-zero PATCH\n"
+)
 _WITHOUT_FREE_TEXT = re.compile(r"\s*(?:#.*\s*|(?:---|type: \w+|[\w.-]+:(?: +(?:true|false|\d{1,5}|\{\}))?)\s*)?")
 _VALUE = re.compile(r"(\s*(?:[\w.-]+: +)?)[^\r\n]*")
 
@@ -38,15 +41,11 @@ class FileChange(NamedTuple):
     is_secret: bool = False
 
 
-class _ShownLines(NamedTuple):
-    """The lines of the ``old`` and the ``new`` file as a patch shows them.
+class _FileDiff(NamedTuple):
+    """The ``lines`` of one file's diff. Unless it ``has_context``, git needs an option to apply it."""
 
-    ``old_if_optional`` also lacks the values that merely may be secrets. Such lines are left out wherever possible.
-    """
-
-    old: list[str]
-    old_if_optional: list[str]
-    new: list[str]
+    lines: list[str]
+    has_context: bool
 
 
 def write_patch(path: str, changes: Sequence[FileChange]) -> None:
@@ -68,42 +67,43 @@ def write_patch(path: str, changes: Sequence[FileChange]) -> None:
 def build_patch(changes: Sequence[FileChange]) -> str:
     """Return a unified diff of the ``changes`` without secrets."""
     changed = [change for change in changes if change.before != change.after]
-    lines = [line for change in changed for line in _diff_file(change)]
+    diffs = [_diff_file(change) for change in changed]
+    lines = [line for diff in diffs for line in diff.lines]
     if any(MASK in line for line in lines):
         lines.insert(0, f"# Replace each {MASK} with the real value.\n")
-    if len(changed) > 1:
+    if not all(diff.has_context for diff in diffs):
+        lines.insert(0, _WITHOUT_CONTEXT)
+    elif len(changed) > 1:
         lines.insert(0, "# This changes two files. Apply it in their folder with: git apply PATCH\n")
     return "".join(line if line.endswith("\n") else f"{line}\n{NO_FINAL_NEWLINE}" for line in lines)
 
 
-def _diff_file(change: FileChange) -> Iterator[str]:
-    """Yield the lines of one file's diff. The true lines are compared, so a changed secret is a change too."""
+def _diff_file(change: FileChange) -> _FileDiff:
+    """Return one file's diff. The true lines are compared, so a changed secret is a change too."""
     old_text = change.before.decode(errors="surrogateescape")
     new_text = change.after.decode(errors="surrogateescape")
-    old = _split_lines(old_text)
-    shown = _mask_file(old_text, new_text, change.is_secret)
-    secrecy = [_judge_line(*spellings) for spellings in zip(old, shown.old_if_optional, shown.old)]
+    old, new = _split_lines(old_text), _split_lines(new_text)
+    shown_old, shown_new = _mask_file(old_text, new_text, change.is_secret)
+    is_masked = [line != shown for line, shown in zip(old, shown_old)]
+
+    hunks = cut_into_hunks(old, new, is_masked)
+    # A masked line matches nothing. Where the context needs one, the patch rather does without any.
+    bare = cut_without_context(old, new, is_masked) if has_masked_context(hunks, is_masked) else None
 
     name = f"{change.name}\t" if " " in change.name else change.name
-    yield f"# {change.title}\n"
-    yield f"--- a/{name}\n"
-    yield f"+++ b/{name}\n"
-    for hunk in cut_into_hunks(old, _split_lines(new_text), secrecy):
-        yield from format_hunk(hunk, shown.old, shown.new)
+    lines = [f"# {change.title}\n", f"--- a/{name}\n", f"+++ b/{name}\n"]
+    lines += [line for hunk in bare or hunks for line in format_hunk(hunk, shown_old, shown_new)]
+    return _FileDiff(lines, has_context=not bare)
 
 
-def _mask_file(old_text: str, new_text: str, is_secret: bool) -> _ShownLines:
+def _mask_file(old_text: str, new_text: str, is_secret: bool) -> tuple[list[str], list[str]]:
+    """Return the lines of the old and the new file as a patch shows them."""
     try:
         masked = MaskedChange(parse(old_text), parse(new_text))
     except Refusal:
-        old = _mask_kept_text(_split_lines(mask(old_text)), old_text, new_text)
-        return _ShownLines(old, old, _split_lines(mask(new_text)))
-    old = _split_lines(masked.show_before(Secrecy.LIKELY))
-    return _ShownLines(
-        _mask_kept_text(old, old_text, new_text) if is_secret else old,
-        _split_lines(masked.show_before(Secrecy.POSSIBLE)),
-        _split_lines(masked.show_after(Secrecy.LIKELY)),
-    )
+        return _mask_kept_text(_split_lines(mask(old_text)), old_text, new_text), _split_lines(mask(new_text))
+    old = _split_lines(masked.show_before())
+    return _mask_kept_text(old, old_text, new_text) if is_secret else old, _split_lines(masked.show_after())
 
 
 def _mask_kept_text(shown: list[str], old_text: str, new_text: str) -> list[str]:
@@ -114,12 +114,6 @@ def _mask_kept_text(shown: list[str], old_text: str, new_text: str) -> list[str]
         line if number in removed or _WITHOUT_FREE_TEXT.fullmatch(line) else _VALUE.sub(rf"\g<1>{MASK}", line, count=1)
         for number, line in enumerate(shown)
     ]
-
-
-def _judge_line(line: str, shown_if_optional: str, shown: str) -> Secrecy:
-    if shown != line:
-        return Secrecy.LIKELY
-    return Secrecy.NONE if shown_if_optional == line else Secrecy.POSSIBLE
 
 
 def _split_lines(text: str) -> list[str]:

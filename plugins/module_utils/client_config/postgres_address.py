@@ -63,6 +63,8 @@ def postgres_address(
         return StoreAddress(None, [Finding("config-invalid", found, f"Use one of {', '.join(MODES)}.")])
     settings = read_driver_settings(connection, runtime, version)
     user, tls = settings.get("user"), _tls(settings, overrides)
+    if unverified := _check_server_is_verified(settings, tls, overrides):
+        return StoreAddress(None, [unverified])
     said = {
         **_server(settings, given_of(overrides)),
         "user": user,
@@ -76,9 +78,11 @@ def postgres_address(
     if service_user is not user and path is None and not overrides.get("service_user"):
         path = UNKNOWN_SEARCH_PATH
     own = _own_settings(settings.get("options"))
+    if service_user is not user and overrides.get("user") and overrides.get("service_user") != overrides["user"]:
+        said["is_administrator"] = True
     known = {"service_user": service_user, "search_path": path, "service_settings": own or None, **tls}
     said.update({key: value for key, value in known.items() if value is not None})
-    objections = (*settings.key_findings, *_judged(connection, settings, tls["sslmode"], overrides, version))
+    objections = (*settings.key_findings, *_judged(connection, settings, version))
     called = {
         option: settings.parameters[name].key[len(CONNECTION_KEY_PREFIX) :]
         for option, name in _PARAMETERS.items()
@@ -121,6 +125,8 @@ def _tls(settings: DriverSettings, overrides: dict) -> dict:
             mode = "require"
     if wants_all_verified(overrides):
         mode = "verify-full"
+    elif mode in (None, *MODES) and find_own_verification(settings):
+        mode = "verify-full" if mode == "verify-full" or _requires(settings, "gssEncMode") else "verify-ca"
     elif overrides.get("ca_path") and mode in MODES and mode not in _VERIFYING:
         mode = "verify-ca"
     files = {"client_cert": settings.get("sslcert"), "client_key": settings.get("sslkey")}
@@ -129,8 +135,41 @@ def _tls(settings: DriverSettings, overrides: dict) -> dict:
     return {
         "sslmode": mode,
         "ca_path": settings.get("sslrootcert") if (overrides.get("sslmode") or mode) in _VERIFYING else None,
+        "channel_binding": _requires(settings, "channelBinding") or None,
         **(files if mode != "disable" else {}),
     }
+
+
+def find_own_verification(settings: DriverSettings) -> str | None:
+    """Return the setting by which the service verifies its server in a way that a run cannot; None if it has none."""
+    if _requires(settings, "gssEncMode"):
+        return "gssEncMode"
+    factory = settings.get("sslfactory")
+    is_known = factory is None or str(factory).endswith((".LibPQFactory", ".NonValidatingFactory"))
+    return None if is_known or settings.get("sslmode") == "disable" else "sslfactory"
+
+
+def list_password_guards(settings: DriverSettings) -> list[str]:
+    """Return the settings that keep the service's password from a false server, and that a node's trial lacks."""
+    binding = "channelBinding" if _requires(settings, "channelBinding") else None
+    return [name for name in (find_own_verification(settings), binding) if name]
+
+
+def _requires(settings: DriverSettings, name: str) -> bool:
+    """Whether the driver's parameter ``name`` is ``require``. One whose value is hidden may be."""
+    value = settings.get(name)
+    return value is not None and str(value).lower() not in ("disable", "allow", "prefer")
+
+
+def _check_server_is_verified(settings: DriverSettings, tls: dict, overrides: dict) -> Finding | None:
+    """Refuse to log in without a CA, where the service has its own way to verify the server."""
+    own = find_own_verification(settings)
+    is_decided_by_operator = {"ca_path", "sslmode", "validate_certs"} & set(given_of(overrides))
+    if not own or tls["ca_path"] or is_decided_by_operator:
+        return None
+    found = f"The service verifies its database server by {own}, which a run cannot do. So it has sent no password."
+    do = "Set ca_path in atlasdb_kvs_overrides to the CA's PEM file on the controller."
+    return Finding("kvs-unreachable", found, do)
 
 
 def _is_on(ssl: str) -> bool:
@@ -146,11 +185,8 @@ def seeks_primary(settings: DriverSettings, version: str | None) -> bool:
     return is_forced or settings.get("targetServerType") in ("primary", "master")
 
 
-def _judged(
-    connection: Mapping, settings: DriverSettings, mode: object, overrides: dict, version: str | None
-) -> Iterator[ConfigKeyFinding]:
+def _judged(connection: Mapping, settings: DriverSettings, version: str | None) -> Iterator[ConfigKeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
-    is_strict = mode in MODES[3:] and not {"sslmode", "validate_certs"} & set(given_of(overrides))
     judgements: dict[str, tuple[Callable[[str], bool], UnsupportedKey]] = {
         "driverClass": (
             lambda name: name != DRIVER,
@@ -165,20 +201,6 @@ def _judged(
             lambda _kind: len(settings.hosts) > 1 and not seeks_primary(settings, version),
             UnsupportedKey("may select a host that is not the primary", ("hosts",)),
         ),
-        "sslfactory": (
-            lambda name: is_strict and not name.endswith(("LibPQFactory", "NonValidatingFactory")),
-            UnsupportedKey(
-                "verifies the server in a way that the collection does not know", ("ca_path",), is_note=True
-            ),
-        ),
-        "channelBinding": (
-            _is_required,
-            UnsupportedKey("requires channel binding, which a run does not use", ("sslmode",), is_note=True),
-        ),
-        "gssEncMode": (
-            _is_required,
-            UnsupportedKey("requires GSS encryption, which a run does not use", ("sslmode",), is_note=True),
-        ),
     }
     of_connection = {
         name: DriverParameter(CONNECTION_KEY_PREFIX + name, told(connection, name, "connection"))
@@ -189,10 +211,6 @@ def _judged(
             speaks_against, refused = judgements[name]
             if isinstance(setting.value, Finding) or speaks_against(setting.value):
                 yield build_unsupported_key_finding(setting.key, refused)
-
-
-def _is_required(value: str) -> bool:
-    return value.lower() == "require"
 
 
 _DECIDING = ("search_path", "role", "session_authorization", "session_preload_libraries", "local_preload_libraries")

@@ -16,11 +16,14 @@ from typing import NamedTuple
 from ..masking import MASK, TEXT_OF_A_LINE, is_secret_name, redact
 from ..refusal import Refusal
 from .documents import Document, DocumentNode, Mapping, Scalar, Sequence, is_null, parse, resolved
-from .secrecy import Secrecy, has_token, judge_value, mask_tokens
+from .secrecy import Secrecy, has_token, is_plain_prose, judge_value, mask_tokens
+from .store_settings import is_unresolved
 
 _MARKS_OF_A_BLOCK = ("keyValueService", "timelockRuntime")
-_OWN_KEYS = (*_MARKS_OF_A_BLOCK, "initializeAsync", "leader", "lock", "namespace", "timelock", "timestamp")
-"""The keys of AtlasDB's blocks that bear on a run. All other values are foreign, and any may be a secret."""
+_OWN_KEYS = ("initializeAsync", "leader", "lock", "namespace", "timelock", "timelockRuntime", "timestamp")
+"""The keys of AtlasDB's blocks that a run writes or removes. All other values are foreign, and any may be a secret."""
+_KEYS_OF_A_LOGIN = ("dbLogin", "keyspace", "user", "username")
+"""The keys below keyValueService whose values a run prints anyway."""
 _COMMENT = re.compile(r"(?<!\S)#[^\n\r\x85\u2028\u2029]*")
 _VALUE_IN_COMMENT = re.compile(r"(?:^#[# ]*(?:- )?(?P<key>[\w.-]+): +(?=\S+\s*$)|(?<=\w)(?=://))(?P<value>\S+)")
 """The value of a setting that is commented out, or the rest of a URL. Other words of a comment are taken for prose."""
@@ -46,26 +49,27 @@ class MaskedChange:
         self._kept_values = {value.text for value in self._old_values} & {value.text for value in self._new_values}
         self._kept_comments = set(_COMMENT.findall(before.text)) & set(_COMMENT.findall(after.text))
 
-    def show_before(self, masked_from: Secrecy) -> str:
-        """Return the old text without its secrets, and without the unchanged values from that secrecy upwards."""
-        return self._show(self._before, self._old_values, masked_from)
+    def show_before(self) -> str:
+        """Return the old text without its secrets, and without all that stays and is not known to be harmless."""
+        return self._show(self._before, self._old_values)
 
-    def show_after(self, masked_from: Secrecy) -> str:
+    def show_after(self) -> str:
         """Return the new text, masked in the same way."""
-        return self._show(self._after, self._new_values, masked_from)
+        return self._show(self._after, self._new_values)
 
-    def _show(self, document: Document, values: list[_Value], masked_from: Secrecy) -> str:
+    def _show(self, document: Document, values: list[_Value]) -> str:
         def is_hidden(secrecy: Secrecy, is_kept: bool) -> bool:
             # A reviewer must see what changes, so a changed value is masked only if it looks like a secret.
-            return secrecy >= (masked_from if is_kept else Secrecy.LIKELY)
+            return secrecy >= (Secrecy.POSSIBLE if is_kept else Secrecy.LIKELY)
 
         def show_comment(comment: re.Match[str]) -> str:
             def show_value(found: re.Match[str]) -> str:
-                secrecy = judge_value(found["key"] or "", found["value"])
-                if not is_hidden(secrecy, comment[0] in self._kept_comments):
+                if judge_value(found["key"] or "", found["value"]) < Secrecy.LIKELY:
                     return found[0]
                 return (found[0][: -len(found["value"])] or "://") + MASK
 
+            if comment[0] in self._kept_comments:
+                return comment[0] if is_plain_prose(comment[0]) else f"# {MASK}"
             return mask_tokens(_VALUE_IN_COMMENT.sub(show_value, comment[0]), MASK)
 
         secrets = _find_named_secrets(document)
@@ -89,21 +93,27 @@ def mask(text: str) -> str:
     return _mask_spans(document, _find_named_secrets(document))
 
 
+def count_plain_secrets(text: str) -> int:
+    """Return how many values of a file have the name of a secret, and are neither placeholders nor encrypted."""
+    document = parse(text)
+    return sum(not is_unresolved(document.text[start:end]) for start, end in _find_named_secrets(document))
+
+
 def _find_foreign_values(document: Document) -> Iterator[_Value]:
     """Yield the values that are not AtlasDB's, and the keys that may be secrets themselves."""
-    waiting: list[tuple[str, DocumentNode | None]] = [("", document.root)]
+    waiting: list[tuple[str, DocumentNode | None, bool]] = [("", document.root, False)]
     while waiting:
-        key, node = waiting.pop()
+        key, node, is_of_store = waiting.pop()
         if isinstance(node, Scalar):
             yield from _judge_scalar(document, key, node)
         elif isinstance(node, Sequence):
-            waiting += [(key, item) for item in node.items]
+            waiting += [(key, item, is_of_store) for item in node.items]
         elif isinstance(node, Mapping):
             own_keys = _OWN_KEYS if any(map(node.entry, _MARKS_OF_A_BLOCK)) else ()
             for entry in node.entries:
                 name = entry.key.value if isinstance(entry.key, Scalar) else ""
-                if name not in own_keys:
-                    waiting.append((name, entry.value))
+                if name not in own_keys and not (is_of_store and name in _KEYS_OF_A_LOGIN):
+                    waiting.append((name, entry.value, is_of_store or name == "keyValueService"))
                 if name.isalnum() and has_token(name):
                     yield _Value(entry.key.start, entry.key.end, name, Secrecy.LIKELY)
 

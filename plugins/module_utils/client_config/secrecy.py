@@ -13,6 +13,8 @@ import enum
 import functools
 import re
 
+from ..masking import is_secret_name
+
 
 class Secrecy(enum.IntEnum):
     """How likely a text is to be a secret."""
@@ -20,7 +22,7 @@ class Secrecy(enum.IntEnum):
     NONE = 0
     """It is no secret, such as a boolean, a timeout or a host. It is shown everywhere."""
     POSSIBLE = 1
-    """It is free text under an unknown key. Only a patch shows it, and only if it cannot be applied without."""
+    """It is free text under an unknown key. It is shown only where a run changes it."""
     LIKELY = 2
     """It looks like a secret, and is shown nowhere."""
 
@@ -67,6 +69,8 @@ _QUANTITY = re.compile(
     r"|\d{1,12} ?(?:[nmu]?s|[mhd]|[KMGTkmg]i?[Bb]?|(?:milli)?seconds?|minutes?|hours?|days?)"
 )
 _CONSTANT_OR_PATH = re.compile(r"[A-Z]{2,5}|[A-Z]+(?:_[A-Z]+)+|(?:\.{0,2}|var|service)/[\w./-]*")
+_PLAIN_NAME = re.compile(r"(?:[a-z]+://)?[\w./-]+(?::\d{1,5})?/?")
+_PROSE = re.compile(r"[#=*_ -]*(?:[A-Za-z][A-Za-z ,.()'-]*)?[#=*_ ]{0,120}")
 _URL_THAT_GRANTS_ACCESS = re.compile(r"://[^\s/]*@|://[^\s:]*hook")
 _URL_WITH_PATH = re.compile(r"://[^\s/?]*[/?]\S")
 _PASSPHRASE = re.compile(r"[a-z]{4,}(?:[- ][a-z]{4,}){3,}")
@@ -104,11 +108,20 @@ def judge_value(key: str, value: str) -> Secrecy:
         return Secrecy.POSSIBLE if is_public else Secrecy.LIKELY
     if _URL_WITH_PATH.search(value):
         return Secrecy.POSSIBLE
-    if last_word in _PLAIN_KEY_WORDS or _CONSTANT_OR_PATH.fullmatch(value):
+    if _CONSTANT_OR_PATH.fullmatch(value):
         return Secrecy.NONE
+    if last_word in _PLAIN_KEY_WORDS:
+        return Secrecy.NONE if _PLAIN_NAME.fullmatch(value) or is_plain_prose(value) else Secrecy.POSSIBLE
     if last_word not in _IDENTIFIER_KEY_WORDS and _looks_like_password(value):
         return Secrecy.LIKELY
     return Secrecy.POSSIBLE
+
+
+def is_plain_prose(text: str) -> bool:
+    """Return whether ``text``, such as a comment, has only ordinary words, and does not speak of a secret."""
+    words = [word.lower() for word in _WORD.findall(text)]
+    speaks_of_secret = any(word in _SECRET_KEY_WORDS or is_secret_name(word) for word in words)
+    return bool(_PROSE.fullmatch(text)) and not speaks_of_secret and not has_token(text)
 
 
 def has_token(text: str) -> bool:

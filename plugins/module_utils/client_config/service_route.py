@@ -11,7 +11,7 @@ from ..snapshot import ServicePostgresSettings
 from .documents import Mapping, Scalar, resolved
 from .driver_settings import DriverSettings, read_driver_settings
 from .known_keys import NEUTRAL_PARAMETERS
-from .postgres_address import DRIVER, seeks_primary
+from .postgres_address import DRIVER, list_password_guards, seeks_primary
 from .store_settings import get_resolved_text, wrong_port
 from .values import mapping_of, text_of
 
@@ -53,6 +53,7 @@ def read_service_postgres_settings(
         shows_certificate=settings.get("sslcert") is not None,
         takes_first_server=not (seeks_primary(settings, version) or {*_CHOOSE_SERVER} & {*settings.names}),
         target_server_type=get_resolved_text(settings.get("targetServerType")),
+        password_guards=list_password_guards(settings),
         unreproduced=list_unreproduced_settings(connection, settings),
     )
 

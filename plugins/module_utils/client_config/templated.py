@@ -11,9 +11,12 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from ..refusal import Refusal
+from .blocks import parse_pointer
 from .documents import DocumentNode, Mapping, Scalar, Sequence, parse
+from .java_options import EMBEDDED_BLOCKS
 from .logins import NewLogin
 from .reading import TIMELOCK, ClientConfig, read_config
+from .side_effects import list_unmeant_changes
 from .transform import TimelockBlock, Transformed, diff, to_timelock
 
 _SAME = ("namespace", "store", "kvs")
@@ -57,6 +60,17 @@ def templated(
     )
 
 
+def list_foreign_changes(
+    before: ClientConfig, after: ClientConfig, old_text: str, rendered: str, meant: Collection[str]
+) -> list[str]:
+    """The keys outside AtlasDB's blocks that ``rendered`` changes, and that are not ``meant``."""
+    pointers = [after.root, *(one.runtime_root for one in (before, after) if one.runtime_in == "install")]
+    own = {parse_pointer(pointer) for pointer in pointers if pointer is not None}
+    if () in own:  # AtlasDB's block is the whole file, which has the service's other settings too.
+        own |= {(key,) for key in (*EMBEDDED_BLOCKS, "timelock", "timelockRuntime", "namespace", "keyValueService")}
+    return list_unmeant_changes(old_text, rendered, own, meant)
+
+
 def without_comments(rendered: str) -> str:
     """A template's result without its comments, which may hold the time of rendering."""
     document = parse(rendered)
@@ -95,5 +109,13 @@ def _require_same(before: ClientConfig, after: ClientConfig, also: tuple) -> Non
             raise Refusal(
                 "config-template", f"The template gives {key} as {new[key]}, but the service's file has {old[key]}."
             )
+    if _describe_tls(before) != _describe_tls(after):
+        raise Refusal("config-template", "The template's TLS settings for the store differ from the service's file.")
     if (before.kvs or {}).get("password") != (after.kvs or {}).get("password"):
         raise Refusal("config-template", "The template's database password differs from the one in the service's file.")
+
+
+def _describe_tls(config: ClientConfig) -> tuple:
+    if config.way:
+        return config.way["sslmode"], config.way["password_guards"]
+    return tuple((config.kvs or {}).get(option) for option in ("tls", "verify_names"))

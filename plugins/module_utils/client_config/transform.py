@@ -24,7 +24,6 @@ from .plans import Plan, unsafe
 from .proofs import proved
 from .reading import FILE_NAMES
 from .redaction import MaskedChange
-from .secrecy import Secrecy
 from .store_settings import is_unresolved
 from .values import mapping_of, text_of, texts_of
 from .versions import INSTALL_WITH_CLIENT, RUNTIME, shape_for
@@ -283,8 +282,8 @@ def diff(name: str, before: Document, after: Document) -> str:
         return ""
 
     masked = MaskedChange(before, after)
-    shown_old = masked.show_before(Secrecy.POSSIBLE).splitlines(keepends=True)
-    shown_new = masked.show_after(Secrecy.POSSIBLE).splitlines(keepends=True)
+    shown_old = masked.show_before().splitlines(keepends=True)
+    shown_new = masked.show_after().splitlines(keepends=True)
     lines = [f"--- {name} before\n", f"+++ {name} after\n"]
     for hunk in hunks:
         for line in format_hunk(hunk, shown_old, shown_new):

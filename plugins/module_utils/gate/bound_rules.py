@@ -20,7 +20,15 @@ from ..sources import EMBEDDED, Sources, format_timelock_source
 from . import second_service, starts
 from .epochs import Record
 from .numbers import covers
-from .proof_rules import ANY_TIMESTAMP, Proofs, require_each, require_offline, require_timelock, require_unconnected
+from .proof_rules import (
+    ANY_TIMESTAMP,
+    Proofs,
+    require_each,
+    require_offline,
+    require_other_hosts_covered,
+    require_timelock,
+    require_unconnected,
+)
 from .recording import after_stop, list_proved_stopped
 
 
@@ -28,6 +36,12 @@ def require_usable(state: StoreState) -> None:
     """Refuse a store whose bound is missing, ambiguous or out of range. No number can be proved to be above that."""
     if state.code:
         raise Refusal(state.code, str(state.reason))
+
+
+def require_unchanged(state: StoreState, expected: StoreState) -> None:
+    """Refuse a change that was decided for a store in the ``expected`` state, if somebody has written to it since."""
+    if state != expected:
+        raise Refusal("bound-moved", f"The store has changed since the run read it, and is {state.state} now.")
 
 
 def require_openable(state: StoreState) -> None:
@@ -116,6 +130,7 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     """
     # Rules 4 and 5, for every caller.
     guard = require_proofs(store, proofs, above=store.number)
+    require_other_hosts_covered(proofs, store)
 
     # A run has written the record of the nodes in its own epoch.
     if of_run := Sources.of_run(store, guard):
@@ -141,8 +156,8 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
 
     A backup has brought the live bound back under nodes that are on TimeLock. The invalidation moves none of them.
     """
-    # Rule 5: TimeLock is above the store's own number and all on record. The 1 leaves room for the caller, which makes
-    # an empty or fallen bound live one higher in order to invalidate it. _punch is left out, since nodes that serve
+    # Rule 5: TimeLock is above the store's own number and all on record. The 1 leaves room for the caller, which gives
+    # an empty or fallen store a number that is one higher. _punch is left out, since nodes that serve
     # keep writing later timestamps there.
     proof = require_timelock(proofs, store.identity, store.highest_of_bound_and_record + 1)
     guard = proofs.find_guard()

@@ -17,7 +17,7 @@ from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry, list_namespace
 from . import restores, second_service, starts
 from .epochs import OWN, STAGED, Permit
 from .missing_nodes import count_nodes
-from .proof_rules import Proofs, expire_readings
+from .proof_rules import Proofs, expire_readings, require_other_hosts_covered
 from .recording import update_sources
 
 
@@ -154,6 +154,7 @@ def _admit_source(sources: Sources, store: StoreReading, seen: Observations, pro
     if is_change and source != EMBEDDED:
         # A migration or a rename: with the first permit, the new namespace takes over.
         starts.require_switch(sources, store, seen, proofs, source)
+        require_other_hosts_covered(proofs, store)
         second_service.require_no_hidden_service(sources, store, proofs)
         if store.is_live:
             # The node is to invalidate the store itself. Record every block so far as explained, so that a later one

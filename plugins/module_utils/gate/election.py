@@ -275,3 +275,24 @@ def _sum_processes(candidates: Sequence[_Candidate]) -> int:
 def _join_names(candidates: Sequence[_Candidate]) -> str:
     """Return the names of the ``candidates``, for a message."""
     return ", ".join(candidate.name for candidate in candidates)
+
+
+def list_voters_with_hidden_quorum(voters: Sequence[Voter]) -> list[str]:
+    """Return the ``voters`` that would be one of two leaders, for some values of their placeholders.
+
+    A list that the file shows in full is no such case, since the client insists on a majority of it. Nor is a quorum
+    that is a majority of all processes, whatever the list.
+    """
+    total = sum(map(_count_processes, voters))
+    hidden = []
+    for voter in voters if total > 1 else ():
+        if not voter.block or not _count_processes(voter):
+            continue
+        shown = {url for url in voter.block.leaders if PLACEHOLDER not in url}
+        if shown and shown == set(voter.block.leaders):
+            continue
+        # The client keeps the list as a set, so entries with placeholders may turn out to be one.
+        fewest_votes = voter.block.quorum or len(shown) // 2 + 1
+        if 2 * fewest_votes <= total:
+            hidden.append(voter.name)
+    return hidden

@@ -18,7 +18,7 @@ from ..refusal import Refusal
 from ..sources import EMBEDDED, Sources, list_namespaces
 from . import second_service, starts
 from .bound_rules import require_proofs
-from .numbers import covers, is_below_final_bound
+from .numbers import covers
 from .proof_rules import Proofs, guard_of, require_each
 
 
@@ -82,10 +82,9 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
         return LiveBound(at_least, guard, must_watch_punches=False)
 
     # A waiver may have replaced the proofs of the stops. The caller must then watch _punch, and refuse if a client
-    # writes there. A renewal is exempt, here and from ``require_above_issued``: it is a raise by one that is only made
-    # to invalidate the store again, while the nodes go on serving on TimeLock. No run starts a node on that bound.
-    are_stops_proved = has_each("process", proofs.nodes, proofs.offline)
-    must_watch_punches = not are_stops_proved and not _is_renewal(store, at_least)
+    # writes there.
+    must_watch_punches = not has_each("process", proofs.nodes, proofs.offline)
+
     # In any case the bound covers the highest timestamp that the store or its record shows.
     return LiveBound(max(at_least, store.highest), guard, must_watch_punches)
 
@@ -138,16 +137,12 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
 
 
 def _is_renewal(store: StoreReading, at_least: int) -> bool:
-    """Return whether a task asks for a bound of ``at_least`` that is just one above a live or fallen one.
+    """Return whether a task asks for a bound of ``at_least`` that is just one above a live one.
 
-    The runbook of 1.0.0 has such a task, to invalidate a restored store again while the nodes serve on TimeLock. So it
-    is exempt from rule 5. The gate cannot check that intent. No run starts a node on a bound that is below what the
-    store shows (``check_start``). To start none by hand before the invalidation is the operator's part.
+    That bound serves no worse than the present one, so it is exempt from rule 5. No run starts a node on a bound that
+    is below what the store shows (``check_start``).
     """
-    if at_least != store.number + 1:
-        return False
-    # A backup makes a store live again, or gives it an older number than the final bound on record.
-    return store.is_live or is_below_final_bound(store)
+    return store.is_live and at_least == store.number + 1
 
 
 def _may_timelock_have_served(store: StoreReading) -> bool:
@@ -174,7 +169,7 @@ def require_above_issued(store: StoreReading, at_least: int) -> None:
     it sees, because clients have issued more than they wrote down.
     """
     if _is_renewal(store, at_least):
-        return  # That bound is only there to be invalidated again, and no run starts a node on it.
+        return
 
     if _may_timelock_have_served(store):
         what_happened = "The service has moved to TimeLock"

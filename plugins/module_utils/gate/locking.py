@@ -29,7 +29,7 @@ def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sou
     That is rule 2's upper bound. Each node gets the source that the old record and its readings allow, or UNKNOWN. Only
     a confirmed node leaves the record. The record also says whether the last block needs a check (rule 6).
     """
-    confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
+    confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down)
     trusted = _without_restored_record(store, seen)
     sources = read_sources(trusted, seen.nodes, confirmed, is_same_cluster)
     return _account_for_last_block(sources, trusted, seen.nodes)

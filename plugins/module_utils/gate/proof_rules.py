@@ -25,6 +25,7 @@ from ..identity import Identity, require_same_store
 from ..proofs import KVS_SOCKETS, NAME_NODES, NODE_KINDS, ONE_RUN, SESSIONS, TAKE_AGAIN, Guard, Stamp, age, name_of
 from ..readings import BoundReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
+from ..sources import list_namespaces
 from .numbers import require_above_bound
 
 Proof = Mapping[str, Any]
@@ -258,7 +259,7 @@ def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
     A client keeps connections to its store. So these proofs find a process that the probes for processes have missed.
     """
     # A store that cannot show its sessions gives no proof of them. Each node's own sockets then stand in. They cover no
-    # other host, so ``require_no_hidden_service`` also refuses if the nodes that they leave out could elect a leader.
+    # other host, so they are not enough to leave a live bound (``require_other_hosts_covered``).
     has_only_sockets = proofs.find(KVS_SOCKETS) and not proofs.find(SESSIONS)
     if proofs.nodes and has_only_sockets:
         of_sockets = require_each(proofs, KVS_SOCKETS)
@@ -274,6 +275,22 @@ def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
     require_same_store(of_sessions.get("kvs_identity") or {}, identity)
     require_after_holds(of_sessions, proofs)
     return [of_sessions]
+
+
+def require_other_hosts_covered(proofs: Proofs, store: StoreReading) -> None:
+    """Rule 4: refuse to leave a live bound unless the proofs cover the clients on hosts that have no node.
+
+    Such a client may have taken its block just as the last node stopped, and then only its session gives it away.
+    """
+    if proofs.find(SESSIONS) or proofs.accept_unproven:
+        return
+    if store.is_fenced:
+        return  # The fence locks such a client out of the data.
+    if not store.is_live or list_namespaces(store.entry.get("used", ())):
+        return  # The source has changed already, so a refusal would only keep the service down.
+    found = "The run has checked the connections of the nodes, but not those of other hosts."
+    do = "Check the sessions on every host of the store (cassandra_nodes), or use a fence (atlasdb_kvs_new_login)."
+    raise Refusal("proof-missing", found, do)
 
 
 def require_offline(proofs: Proofs, store: StoreReading) -> None:

@@ -12,7 +12,6 @@ which keeps every other node from a permit (rule 3) until a run has stopped that
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
@@ -21,8 +20,6 @@ from ..older_records import infer_handed_over, infer_sources, is_entry_outdated
 from ..readings import NOT_READ, NodeReading, Readings, StoreReading
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, list_namespaces
 from .used_sources import find_adopted_namespace, find_used_sources
-
-_NODE_NAME = re.compile(r"[\w.-]*[\w-]")
 
 
 def get_trusted_entry(store: StoreReading, nodes: Readings) -> Mapping[str, Any]:
@@ -52,18 +49,13 @@ def get_recorded_sources(store: StoreReading, entry: Mapping[str, Any]) -> Mappi
     return entry.get("nodes") or infer_sources(store)
 
 
-def list_confirmed(store: StoreReading, nodes: Readings, named: Iterable[str], reason: str | None) -> set[str]:
+def list_confirmed(store: StoreReading, nodes: Readings, named: Iterable[str]) -> set[str]:
     """Return the nodes that the operator has confirmed to be down. ``nodes`` are those of the inventory.
 
-    ``named`` is timelock_confirmed_down, and ``reason`` is the text of timelock_accept_unproven.
+    ``named`` is timelock_confirmed_down.
     """
     entry = get_trusted_entry(store, nodes)
     confirmed = set(named)
-
-    # Earlier releases had only the waiver for this. So its reason still confirms a node that has left the inventory,
-    # if it has that node's whole name.
-    unlisted = set(get_recorded_sources(store, entry)) - set(nodes)
-    confirmed |= unlisted.intersection(_NODE_NAME.findall(reason or ""))
 
     # A confirmation lasts until the unfinished run ends, unless a run may have started the node since. A run starts
     # only nodes on record, and removes their marker first.

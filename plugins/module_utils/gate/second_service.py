@@ -76,24 +76,24 @@ def may_nodes_elect(sources: Sources, nodes: Readings) -> bool:
 
 def _have_quorum(sources: Sources, names: Collection[str]) -> bool:
     """Return whether the nodes with these ``names`` have enough votes to elect a leader."""
-    # Each node has one vote, and a workload one more for each further pod.
-    further_pods = sum(max(voter.processes - 1, 0) for voter in sources.list_voters(names))
-    return len(names) + further_pods >= _find_smallest_quorum(sources)
+    return _count_votes(sources, names) >= _find_smallest_quorum(sources)
+
+
+def _count_votes(sources: Sources, names: Collection[str]) -> int:
+    """Return the votes of these nodes. Each has one, and a workload one more for each further pod."""
+    return len(names) + sum(max(voter.processes - 1, 0) for voter in sources.list_voters(names))
 
 
 def _find_smallest_quorum(sources: Sources) -> int:
     """Return the fewest votes with which any node on record becomes leader, and so takes a block.
 
-    A new block is foreign if fewer nodes than this were free. If a quorum is hidden, the result is a guess. Too high a
-    guess only costs a confirmation. With too low a one the block is in doubt: a session that is seen still blocks a
-    start, and rule 4 still guards a change of the source. Only a client behind a gap is then missed, a known limit.
+    A new block is foreign if fewer nodes than this were free. A hidden quorum counts as all nodes: too high a number
+    only costs a confirmation, while too low a one would put an unknown client's block down to the nodes.
     """
+    all_votes = _count_votes(sources, sources.nodes)
     # A node without a leader block needs only itself.
     quorums = [voter.block.quorum if voter.block else 1 for voter in sources.list_voters(sources.nodes)]
-    is_known = quorums and all(quorums)
-    if is_known:
-        return min(quorums)
-    return len(sources.nodes) // 2 + 1  # A quorum is hidden. AtlasDB insists on a majority, so that is the guess.
+    return min((quorum or all_votes for quorum in quorums), default=all_votes)
 
 
 def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> int:

@@ -249,14 +249,25 @@ def list_nodes_that_may_run(sources: Sources, nodes: Readings) -> list[str]:
     return may_run
 
 
+def _list_nodes_that_may_start(sources: Sources, nodes: Readings) -> list[str]:
+    """Return the nodes that are down with an embedded file and no hold. A reboot may start each at any time."""
+    return [
+        name
+        for name, node in nodes.items()
+        if node.is_down and node.source == EMBEDDED and not node.is_held
+        # The nodes were read before the lock, so the run may have held one since.
+        and sources.nodes.get(name, HELD) != HELD and name not in sources.confirmed_down
+    ]
+
+
 def find_outside_election(
     sources: Sources, store: StoreReading, nodes: Readings, wanted: Sequence[str]
 ) -> dict[str, str]:
     """Rule 6: return which of the ``wanted`` nodes must not get an embedded file, each with the reason.
 
-    Those that are not returned add no second leader, as far as the files show, beside the nodes that may be running.
+    Those that are not returned add no second leader, as far as the files show, beside the nodes that may run or start.
     """
-    running = list_nodes_that_may_run(sources, nodes)
+    running = [*list_nodes_that_may_run(sources, nodes), *_list_nodes_that_may_start(sources, nodes)]
     if store.state != INVALIDATED:
         # Ignore retired nodes, which count as unknown clients. An invalidated store is the exception: it means a
         # rollback, whose live bound would let them serve again.

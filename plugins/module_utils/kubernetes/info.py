@@ -80,8 +80,10 @@ def inspect_workload(workload: Workload) -> NodeInfo:
     template, in_pod = _read_rendered_config(workload, environment, replaced["earlier"] if replaced else ())
     return {
         "files": {
-            "install": _build_file_info(settings.path, workload.get_config_content(workload.install)),
-            "runtime": _build_file_info(str(settings.runtime_path), workload.get_file_by_hash(original.runtime))
+            "install": _build_file_info(settings.path, workload.install, workload.get_config_content(workload.install)),
+            "runtime": _build_file_info(
+                str(settings.runtime_path), workload.runtime, workload.get_file_by_hash(original.runtime)
+            )
             if original.runtime
             else None,
         },
@@ -163,10 +165,11 @@ def _format_start_command(workload: Workload) -> str:
     return format_patch_command(workload.kubectl.command, [workload.name], patch, workload.settings.kubeconfig)
 
 
-def _build_file_info(path: str, content: bytes) -> ConfigFileInfo:
+def _build_file_info(path: str, key: MountedKey | None, content: bytes) -> ConfigFileInfo:
     return {
         "path": path, "exists": True, "content_b64": _encode_base64(content), "sha256": sha256(content),
         "is_symlink": False, "is_mount": False, "writable": {"ok": True, "detail": ""},
+        "is_in_config_map": key is not None and not key.is_secret,
     }  # fmt: skip
 
 

@@ -38,6 +38,7 @@ CONFIG = {
     "timelock": TIMELOCK_BLOCK,
     "new_login": LOGIN,
     "template": {"type": "path"},
+    "template_changes": {"type": "list", "elements": "str", "default": []},
 }
 
 ARGUMENT_SPEC = {

@@ -77,6 +77,7 @@ def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> Lo
     if state and new:
         look["untried"] = None if state.shut_out else store.untried(old)
         login = {"user": new["username"], "service_user": new["username"], "password": new["password"]}
+        login["is_administrator"] = False
         login["search_path"] = kvs.get("search_path") or None  # This login's search path is known.
         look["trial"] = _trial({**kvs, **login}, old, kvs["user"])
     return look
@@ -85,7 +86,8 @@ def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> Lo
 def _trial(kvs: dict, old: str, looker: str) -> dict:
     try:
         with closing(open_store(kvs)) as store:
-            return {"identity": store.identity(), "missing": store.missing_use(old, looker)}
+            missing = store.missing_use(old, looker)
+            return {"identity": store.identity(), "missing": missing, "role_loss": store.role_loss()}
     except Refusal as refusal:
         # Other advice is about the run's own login.
         return {"refusal": refusal.found, "do": refusal.do if refusal.concerns == MAY_NOT_CONNECT else None}
@@ -182,12 +184,11 @@ def _is_task_file_absent(nodes: list, path: str) -> bool:
     """Return whether the controller is known to have no file at ``path`` that it can read.
 
     That is unknown if timelock_delegate makes the plan on another machine than the one that has looked at the
-    ``nodes``. It is unknown for a relative path too, which Ansible seeks in the folders of the next run's playbook.
+    ``nodes``.
     """
-    is_on_controller = any((node["look"] or {}).get("taken", {}).get("boot_id") == boot_id() for node in nodes)
-    file = os.path.expanduser(os.path.expandvars(path)) if path.isprintable() else path
-    if not (is_on_controller and os.path.isabs(file)):
+    if not any((node["look"] or {}).get("taken", {}).get("boot_id") == boot_id() for node in nodes):
         return False
+    file = os.path.expanduser(os.path.expandvars(path)) if path.isprintable() else path
     return not (os.path.isfile(file) and os.access(file, os.R_OK))
 
 
@@ -291,9 +292,12 @@ def _look_at_timelock(params: dict) -> dict:
     """TimeLock's namespaces and ``silent`` servers, or why it cannot be used. ``fresh`` is still empty."""
     nothing: dict = {"refusals": [], "namespaces": [], "fresh": {}, "ahead": {}}
     try:
-        seen = inspect_cluster(create_timelock_client(params))
+        client = create_timelock_client(params)
+        seen = inspect_cluster(client)
         silent = {node["url"]: node["error"] for node in seen["nodes"] if not node["reachable"]}
-        return {**nothing, "namespaces": seen["namespaces"], "silent": silent, "ahead": get_clock_offsets(seen)}
+        maybe_old = client.find_servers_that_may_be_old([url for url in client.urls if url not in silent])
+        servers = {"silent": silent, "maybe_old": maybe_old, "ahead": get_clock_offsets(seen)}
+        return {**nothing, "namespaces": seen["namespaces"], **servers}
     except Refusal as refusal:
         return {**nothing, "refusals": [_with_way_into_cluster(refusal, params["nodes"])]}
 

@@ -44,8 +44,9 @@ def try_login_by_route(
     """Have the node of these ``facts`` try a PostgreSQL ``login`` at the servers of a ``route``."""
     if route["shows_certificate"]:
         return build_untested_result("the service logs in with a client certificate (sslcert)")
-    if replacing := [name for name in route["unreproduced"] if name in _REPLACE_LOGIN_OR_ADDRESS]:
-        return build_untested_result(f"it was not tried, because the service connects with {', '.join(replacing)}")
+    replacing = [name for name in route["unreproduced"] if name in _REPLACE_LOGIN_OR_ADDRESS]
+    if lacking := [*replacing, *route["password_guards"]]:
+        return build_untested_result(f"it was not tried, because the service connects with {', '.join(lacking)}")
     if facts["probe"].get("workload"):
         return build_untested_result("the plan does not test logins from a pod")
     servers = _list_database_servers(route, facts["probe"]["process"]["sockets"])

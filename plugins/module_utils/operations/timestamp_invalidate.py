@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import closing
-from dataclasses import replace
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, another_number, parse_number
@@ -96,7 +95,7 @@ def timestamp_invalidate(
 
 
 def _invalidate_again(store: Store, before: StoreState, expected: int, proofs: Proofs, check_mode: bool) -> Change:
-    """Invalidate a restored store. If it has no number, or one below the final bound, it first gets a higher one."""
+    """Invalidate a restored store. If it has no number, or one below the final bound, it gets a higher one."""
     require_restorable(before)
     reading = read_for_gate(store, before)
     is_too_low = is_below_final_bound(reading)
@@ -108,8 +107,9 @@ def _invalidate_again(store: Store, before: StoreState, expected: int, proofs: P
     if check_mode:
         require_guard(store.record(), guard)
         return Change(True, before, StoreState(INVALIDATED, backup=expected))
-    live = store.restore(expected + 1, guard).after if is_too_low or before.empty_table else before
-    return replace(store.invalidate(live.bound, guard), before=before)
+    if is_too_low or before.empty_table:
+        return store.invalidate_higher(before, guard)
+    return store.invalidate(reading.number, guard)
 
 
 def _given_out(

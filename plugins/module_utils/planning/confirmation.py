@@ -40,7 +40,7 @@ def mark_nodes_confirmed_down(
     if hosts := tuple(host for host in list_lost_store_hosts(service) if host in named):
         service = replace(service, confirmed_hosts=hosts)
     own = [name for name in named if name in (*service.readings, *service.recorded_timestamp_sources, *left_out)]
-    names = list_confirmed(service.store_reading, service.readings, own, service.request.accept_unproven)
+    names = list_confirmed(service.store_reading, service.readings, own)
     remaining = tuple(node for node in service.nodes if node.name not in names or _takes_part(service, node))
     if not (names and remaining) or (service.readable_nodes and not any(node.config for node in remaining)):
         return service
@@ -66,7 +66,7 @@ def is_left_behind(service: ServiceFacts, node: Node) -> bool:
 
 def find_nodes_confirmed_down_earlier(service: ServiceFacts) -> set[str]:
     """Return the nodes whose confirmation for the unfinished run still counts."""
-    return list_confirmed(service.store_reading, service.readings, (), None)
+    return list_confirmed(service.store_reading, service.readings, ())
 
 
 def list_nodes_to_confirm_down(service: ServiceFacts) -> list[str]:
@@ -103,11 +103,8 @@ def describe_confirmed_hosts(hosts: Collection[str]) -> str:
 
 def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     """Return the plan's note on the nodes that the operator has confirmed to be down, if there are any."""
-    waiver = service.request.accept_unproven
-    is_in_reason = any(name in (waiver or "") for name in service.nodes_dropped_from_record)
-    reason = waiver if is_in_reason else "timelock_confirmed_down"
     confirmed = describe_confirmed_down(service.confirmed_down, service.node_names)
-    notes = [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []
+    notes = [build_accepted_risk_note("timelock_confirmed_down", confirmed)] if service.confirmed_down else []
     if client := service.confirmed_client:
         notes.append(build_accepted_risk_note("timelock_confirmed_down", describe_confirmed_client(client)))
     if hosts := service.confirmed_hosts:

@@ -23,10 +23,10 @@ from ..playbook_command import Variable
 from ..readings import Observations, Readings, StoreReading
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
-from ..sources import Sources, format_timelock_source
+from ..sources import Sources, format_timelock_source, list_namespaces
 from ..stores.record import RunLockHolder
 from ..timelock.servers import is_same_cluster
-from .action_plan import MIGRATE, ActionPlan
+from .action_plan import MIGRATE, RUN_ACTIONS, ActionPlan
 from .nodes import HELD, TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
 from .service_record import StoredRunHistory
@@ -62,11 +62,13 @@ class TimelockSnapshot:
     namespaces: Collection[str]
     fresh: Mapping[str | None, int | Refusal]
     silent: Mapping[str, str] = field(default_factory=dict)
+    maybe_old: Mapping[str, str] = field(default_factory=dict)
+    """The servers that answer, and have not shown a safe version, each with what it did instead."""
 
     @classmethod
     def from_facts(cls, facts: Mapping[str, Any]) -> TimelockSnapshot:
-        silent = facts.get("silent", {})
-        return cls(tuple(facts["refusals"]), frozenset(facts["namespaces"]), facts.get("fresh") or {}, silent)
+        servers = facts.get("silent", {}), facts.get("maybe_old", {})
+        return cls(tuple(facts["refusals"]), frozenset(facts["namespaces"]), facts.get("fresh") or {}, *servers)
 
     def get_fresh_timestamp(self, namespace: str | None) -> int | None:
         answer = self.fresh.get(namespace)
@@ -110,6 +112,7 @@ class OperatorRequest:
     repair_action: str | None = None
     """The one of REPAIRS that is asked for."""
     accept_jump: str | None = None
+    accept_old_namespace: str | None = None
     reverse_margin: int = 0
     """How far above TimeLock's last timestamp a rollback sets the bound."""
     closes_store: bool = False
@@ -213,6 +216,24 @@ class ServiceFacts:
     def is_restored_by(self, action_plan: ActionPlan) -> bool:
         """Return whether the run only gives nodes their previous files: on request, or because it cannot go on."""
         return self.request.puts_back or action_plan.only_back
+
+    def can_wait(self, action_plan: ActionPlan) -> bool:
+        """Return whether the run can be put off, so that the plan refuses it for any sign of danger or missing proof.
+
+        A run that brings a service back cannot. It is refused only for what would make its own starts unsafe.
+        """
+        if action_plan.todo not in RUN_ACTIONS:
+            return False
+        if self.is_restored_by(action_plan) or self.request.starts_only or self.request.repair_action:
+            return False
+        if not self.is_in_between:
+            return True
+        # Until a node may have used TimeLock, an abort brings the service back.
+        return self.state is ServiceState.MIGRATING and not list_namespaces(self.sources.used)
+
+    def demand_proof(self, action_plan: ActionPlan, missing: Refusal) -> Findings:
+        """Return the refusal for a ``missing`` proof if the run can wait. The operator's reason makes a note of it."""
+        return [self.request.refuse_unless_accepted(missing)] if self.can_wait(action_plan) else []
 
     def foresee_stop(self, names: Collection[str]) -> Sources:
         """Return ``sources`` as they will be once a run has proved these nodes stopped."""

@@ -119,9 +119,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
     planner = _ServicePlanner(nodes, stores, timelock, settings, playing)
     plans = {name: planner.plan_or_refuse(name)._replace(number=number) for number, name in enumerate(playing)}
     left_out = _list_left_out(plans, settings)
-    of_timelock = TimelockSettings(
-        settings["servers"], settings["server_version"], settings.get("validate_certs", True)
-    )
+    of_timelock = TimelockSettings(settings["servers"], settings.get("validate_certs", True))
     unchecked = list_unchecked_in_fleet(plans, of_timelock)
     shown = {name: without_unchecked_notes(plan) for name, plan in plans.items()}
     table = format_plan_table(shown, is_resume_or_abort=bool(settings.get("way_out")))
@@ -370,10 +368,7 @@ def _request(node: FleetNode, settings: Settings, choice: Choice, reasons: dict,
         is_new=node["is_new"] and choice.procedure.starts_embedded,
         migration=node["migration"],
         adopt_namespace=node["adopt_namespace"],
-        accept_unproven=reasons["accept_unproven"],
-        accept_identity=reasons["accept_identity"],
-        accept_start_risk=reasons["accept_start_risk"],
-        accept_jump=reasons["accept_jump"],
+        **reasons,
         reverse_margin=node.get("reverse_margin", 0),
         resolve=settings["resolve"],
         take_over=settings["take_over"],

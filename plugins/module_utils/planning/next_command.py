@@ -47,6 +47,11 @@ RENAME_OPTION = "timelock_rename_to"
 REPAIR_OPTION = "timelock_repair_action"
 _SINGLE_NODE_CODES = ("node-unreachable", "config-not-writable", "proof-missing", "inventory-changed", UNHEALTHY_CODE)
 """The refusal codes that concern a single node, and say nothing against the store or the other nodes."""
+_CODES_OF_A_MOVE = {
+    "inventory-node-missing", "proof-missing", "timelock-too-old", "config-template", "config-exposes-secret",
+    "fence-login", "kvs-rejected", "node-would-not-start",
+}  # fmt: skip
+"""The codes that hold up a migration, and not the start of an embedded node with its own file."""
 
 
 class CandidateCommand(NamedTuple):
@@ -464,9 +469,9 @@ def _list_other_commands(service: ServiceFacts, is_stuck: bool) -> Iterator[Cand
 
 
 def _list_down_nodes_blocking_plan(service: ServiceFacts, refusals: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return the stopped nodes of an embedded service, if the plan refuses only nodes that are down or missing."""
+    """Return the stopped nodes of an embedded service, if nothing else in the plan speaks against their start."""
     is_embedded = service.store_state == ACTIVE and all(node.mode in EMBEDDED_MODES for node in service.nodes)
-    if not is_embedded or {refusal["code"] for refusal in refusals} - {"inventory-node-missing"} != {UNHEALTHY_CODE}:
+    if not is_embedded or {refusal["code"] for refusal in refusals} - _CODES_OF_A_MOVE != {UNHEALTHY_CODE}:
         return []
     return [node.name for node in service.nodes if not node.running]
 

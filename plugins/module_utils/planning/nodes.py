@@ -72,6 +72,7 @@ class FleetNode(TypedDict, total=False):
     accept_identity: str
     accept_start_risk: str
     accept_jump: str
+    accept_old_namespace: str
     reverse_margin: int
     confirmed_down: list[str]
     migration: str

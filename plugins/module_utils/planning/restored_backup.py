@@ -126,8 +126,9 @@ def _lacks_only_record(service: ServiceFacts) -> bool:
     """Return whether somebody seems to have dropped the record of a migrated service, and to have restored nothing."""
     if not service.is_bound_invalidated or service.record.document:
         return False
-    # If a lost run was a rollback, store and files are from before it, and TimeLock is below the embedded timestamps.
-    return any(node.serves_on_timelock for node in service.nodes) or _did_lost_runs_end_on_timelock(service)
+    # A backup from before a rollback looks the same, and TimeLock is then below the embedded timestamps. Only a node
+    # that serves settles that: whatever a start on this counter can do has been done.
+    return any(node.serves_on_timelock for node in service.nodes)
 
 
 def choose_repair(service: ServiceFacts) -> str | None:
@@ -203,6 +204,6 @@ def _check_timelock_not_restored(service: ServiceFacts) -> Refusal | None:
     if any(node.serves_on_timelock for node in service.nodes):
         return None  # Whatever a start on this counter can do has been done.
     if choose_repair(service) != INVALIDATE:
-        return None  # The nodes' files are not all for TimeLock, a run is unfinished, or only the record is missing.
+        return None  # The nodes' files are not all for TimeLock, or a run is unfinished.
     found = f"{sign} If TimeLock was restored too, a node that starts now repeats timestamps."
     return Refusal(OLDER_STORE_CODE, found, _REPAIR_FIRST)

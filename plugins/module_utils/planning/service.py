@@ -34,6 +34,7 @@ from .checks import first_start, node_checks, store_checks, timelock_checks, wal
 from .checks.closed_store import may_be_closed_on_request
 from .checks.configuration_checks import (
     check_java_options_keep_edits,
+    check_new_files_harm_nothing,
     is_on_another_timelock,
     list_used_and_wanted_servers,
 )
@@ -41,6 +42,7 @@ from .checks.election_checks import find_split_election
 from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_config_fix_without_outage
+from .checks.restart_effects import check_restart_is_as_intended
 from .checks.second_service import find_second_timestamp_service
 from .checks.start_checks import check_nodes_would_start, lift_accepted_risks
 from .checks.templates import check_pods_match_templates
@@ -84,8 +86,8 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     present, course = plan_actions_for_shared_configs(service, procedure.plan_actions)
     checks = (check_workloads, check_shared_config_mounts, check_pods_match_templates, *procedure.CHECKS)
     findings = [finding for check in checks for finding in check(present, course)]
-    findings += check_java_options_keep_edits(present, course)
-    findings += check_nodes_would_start(present, course)
+    findings += check_java_options_keep_edits(present, course) + check_new_files_harm_nothing(present, course)
+    findings += check_nodes_would_start(present, course) + check_restart_is_as_intended(present, course)
     if not any(finding.code in _FALLEN_BOUND_CODES for finding in findings if finding.is_refusal):
         findings += refuse_start_on_older_store(service)
     findings += _shown_by_absent(service, present, procedure, findings)
@@ -191,6 +193,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         embedded=service.embedded_node_names,
         live=service.is_bound_live,
         corroboration=store.get("corroboration") or [],
+        is_punch_unread=bool(store.get("punches", {}).get("unread")),
         identity=store.get("identity") or {},
         trust=store.get("trust"),
         use_unseen=wall_clock_checks.explain_why_no_write_was_seen(service),
@@ -269,7 +272,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         sessions_seen=sorted({*plan.sessions_seen, *session_visibility.list_nodes_seen_with_session(service)}),
         nodes_left_out={name: why.result() for name, why in course.left_out.items()},
         only_back=course.only_back,
-        closes_store=service.request.closes_store or may_be_closed_on_request(service),
+        closes_store=(service.request.closes_store and not course.turns) or may_be_closed_on_request(service),
         drops_namespace=todo == REHEARSE and may_have_record_of_original(service),
         has_left_source=bool(way_back and way_back.concerns == LEFT_SOURCE),
         quorum=timestamp_sources.get_quorum_to_continue(service),

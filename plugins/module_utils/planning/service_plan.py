@@ -243,6 +243,8 @@ class ServicePlan(NamedTuple):
     """1.1.0: Whether this rehearsal closes the store, or an earlier one may have."""
     drops_namespace: bool = False
     """1.2.0: Whether this rehearsal removes the namespace from the record, which may be another installation's."""
+    is_punch_unread: bool = False
+    """2.0.0: Whether the table _punch could not be read."""
 
     @classmethod
     def from_result(cls, plan: Mapping[str, Any] | None) -> ServicePlan:

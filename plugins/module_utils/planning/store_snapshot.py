@@ -85,7 +85,7 @@ class LoginFenceSnapshot(TypedDict, total=False):
     untried: str | None
     """Why the lockout of the old login could not be verified."""
     trial: dict[str, Any] | None
-    """What the new login sees: the ``identity`` and its ``missing`` rights, or a ``refusal``."""
+    """What the new login sees: the ``identity``, its ``missing`` rights and its ``role_loss``, or a ``refusal``."""
     refusal: Refusal
     """The refusal if the store supports no fence, or does not show the old login."""
 
@@ -132,6 +132,8 @@ class StoreSnapshot(SeenSessions, total=False):
     """The refusal of a PgBouncer that could list the nodes' connections."""
     unanswered: Refusal | None
     """The refusal of a spare pooler that gives no list of its clients."""
+    unread_poolers: list[str]
+    """The hosts of poolers that the inventory lists, and that could not be read."""
     pod_sockets: dict[str, list[SocketEndpoints]]
     """The connections of each workload."""
 

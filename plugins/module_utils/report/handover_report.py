@@ -59,7 +59,7 @@ def report_of(params: dict, made: str, by: dict) -> dict:
     services = {name: _as_tried(one, lines.get(name, [])) for name, one in params["plan"]["services"].items()}
     plan = {**params["plan"], "services": services}
     ended = ends_of(lines, plan["services"], params["directory"])
-    timelock = TimelockSettings(plan["servers"], params["server_version"], params["validate_certs"])
+    timelock = TimelockSettings(plan["servers"], params["validate_certs"])
     plans = parse_service_plans(services)
     ends = {}
     for name, end in params["verdict"]["services"].items():

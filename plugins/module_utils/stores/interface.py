@@ -68,6 +68,12 @@ BOUND_CHANGE = "bound change"
 """A Finding that concerns only a run that invalidates or restores the bound, and its rehearsal."""
 FROZEN_BOUND = "frozen bound"
 """The same, about writes that would not last. It holds up no unfinished run that is to end on TimeLock."""
+ALWAYS, AT_RESET = "always", "at reset"
+"""The answers of Store.role_loss."""
+UNDURABLE = "undurable"
+"""The same, about writes that a power failure may undo. It refuses a run that can wait, and is a note to any other."""
+FOREIGN_CODE = "foreign code"
+"""A Finding on another role's code that would run as the run's login. A run that can wait needs a reason for it."""
 
 SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN = "shut out", "invalidate", "restore", "let in", "open"
 """The changes that a migration and its rollback make, in this order."""
@@ -274,6 +280,14 @@ class Store:
         """
         raise NotImplementedError
 
+    def invalidate_higher(self, expected: StoreState, guard: Guard | None) -> Change:
+        """Leave a restored store invalidated, with a number above every one on record, if it is still as ``expected``.
+
+        That is one change, so that a client which keeps trying to start never finds the new number live.
+        Raises as ``invalidate`` does.
+        """
+        raise NotImplementedError
+
     def repair(self, expected_bound: int, guard: Guard | None) -> Change:
         """Bring a backup that an old manual procedure put in the wrong place to where AtlasDB looks for it.
 
@@ -343,6 +357,13 @@ class Store:
             found = f"The run tried to {'enable' if enabled else 'disable'} the login {login}, but that had no effect."
             raise Refusal("fence-open", found, "Find the tool or person that also changes that login, and stop them.")
         return after
+
+    def role_loss(self) -> str | None:
+        """When a session of our login fails to act as the login's default role: ALWAYS, AT_RESET, or None for never.
+
+        A pooler resets a session before it gives that to the next client.
+        """
+        return None
 
     def missing_use(self, old: str, looker: str) -> list:
         """The statements that the connected login needs to replace ``old``, the service's login. Writes nothing.

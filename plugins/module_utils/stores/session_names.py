@@ -58,6 +58,8 @@ class ServerEndpointsAndLocks(TypedDict, total=False):
     straight: list[str]
     """The endpoints that lead to the server without pooling: one session for each connection."""
     locks: list[TableLockHolder]
+    writable_for: float | None
+    """For how many seconds every commit there was made on this very server; None if it does not tell."""
     taken: Stamp
 
 

@@ -9,7 +9,7 @@ change up to 0.1175.0.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
@@ -34,6 +34,7 @@ _LEADER_PING = transport.Request("GET", "/leader/ping", 200, transport.parse_boo
 _LEADER_UUID = transport.Request("GET", "/leader/uuid", 200, transport.parse_uuid)
 _LIFECYCLE_ID = transport.Request("POST", "/tl/management/getServerLifecycleId", 200, transport.parse_uuid, bearer=True)
 _NAMESPACES = transport.Request("POST", "/tl/management/getNamespaces", 200, transport.parse_names, bearer=True)
+_UNLOCK_NOTHING = transport.Request("POST", "/tl/multi/ul", 200, transport.parse_empty_map, bearer=True, body=b"{}")
 
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 1.0
@@ -154,6 +155,19 @@ class TimeLock:
                 raise Refusal("timelock-too-old", found) from None
             raise
         return sorted({name for answer in answers if answer.kind == transport.ANSWERED for name in answer.value})
+
+    def find_servers_that_may_be_old(self, urls: Collection[str]) -> dict[str, str]:
+        """Those of the servers at ``urls`` that do not show AtlasDB 0.677.0 or later, each with what it did instead.
+
+        No server tells its version. But since that one, each answers a request to unlock nothing, which names no
+        namespace and needs no leader (MultiClientConjureTimelockResource.java).
+        """
+        asked = [server for server in self.servers if server.url in urls]
+        answers: list[transport.Answer] = []
+        for answers in self._rounds(lambda: [self._transport.ask(one, _UNLOCK_NOTHING, self._trying) for one in asked]):
+            if all(answer.status for answer in answers):
+                break
+        return {answer.server.url: answer.words for answer in answers if answer.kind != transport.ANSWERED}
 
     def _has_no_list(self) -> bool:
         """Whether a majority of the servers are TimeLock but lack the endpoint that lists namespaces."""

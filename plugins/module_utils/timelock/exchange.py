@@ -72,6 +72,7 @@ def send_http_request(
     method: str,
     path: str,
     headers: Mapping[str, str],
+    content: bytes,
     seconds_left: Callable[[], float],
 ) -> HttpReply:
     """Send one HTTP request for ``path``, below the base URL of ``server``, and return the reply.
@@ -85,7 +86,7 @@ def send_http_request(
     connect_seconds = max(min(_CONNECT_SECONDS, get_timeout()), _CONNECT_TIME_FRACTION * get_timeout())
     with _open_socket(server, context, connect_seconds) as connected:
         try:
-            request = requests.Request(method, server.url + path, dict(headers)).prepare()
+            request = requests.Request(method, server.url + path, dict(headers), data=content).prepare()
             with _ConnectedSocketAdapter(server, connected).send(
                 request, stream=True, timeout=get_timeout()
             ) as response:

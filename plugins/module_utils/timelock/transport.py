@@ -53,6 +53,7 @@ class Request:
     success: int
     parse: Callable[[str], object]
     bearer: bool = False
+    body: bytes = b""
 
 
 @dataclass(frozen=True)
@@ -116,6 +117,12 @@ def parse_names(text: str) -> list[str]:
     if not isinstance(names, list) or not all(isinstance(name, str) for name in names):
         raise ValueError("no list of names")
     return names
+
+
+def parse_empty_map(text: str) -> None:
+    """Raise ValueError unless ``text`` is an empty JSON object."""
+    if _json(text) != {}:
+        raise ValueError("no empty map")
 
 
 def _json(text: str | bytes) -> Any:
@@ -199,7 +206,9 @@ class Transport:
         if request.bearer:
             # TimeLock wants a token there, and does not look at it (ConjureTimelockResource.java, 0.1175.0).
             headers.update({"Authorization": "Bearer omitted", "Content-Type": "application/json"})
-        reply = send_http_request(server, self._context, request.method, request.path, headers, limit.left)
+        reply = send_http_request(
+            server, self._context, request.method, request.path, headers, request.body, limit.left
+        )
         if reply.status == request.success and not reply.is_complete:
             raise http.client.IncompleteRead(reply.body)
         return reply

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import os
-from typing import TYPE_CHECKING
 
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
@@ -16,15 +15,11 @@ from ...module_utils.planning.checks.task_files import CLEANUP_OPTION, advise_on
 from ...module_utils.refusal import Refusal
 from .task_files import describe_load_error
 
-if TYPE_CHECKING:
-    from ansible.playbook.task import Task
 
-
-def refuse_unloadable_clean_up(name: str, task: Task, loader: DataLoader) -> Refusal | None:
-    """Return a refusal if a task of the same role as ``task`` could not include the file ``name``."""
-    candidates = [loader.path_dwim_relative(base, "tasks", name, is_role=True) for base in task.get_search_path()]
-    path = next(filter(os.path.isfile, candidates), None)
-    if path is None:
+def refuse_unloadable_clean_up(name: str, loader: DataLoader) -> Refusal | None:
+    """Return a refusal if a task could not include the file ``name``."""
+    path = os.path.abspath(os.path.expanduser(name))
+    if not os.path.isfile(path):
         return _refuse(f"{name}, which is no file on this controller", advise_on_absent_files([CLEANUP_OPTION]))
     try:
         tasks = loader.load_from_file(path)

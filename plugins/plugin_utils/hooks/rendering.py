@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import os
+
 from ansible.errors import AnsibleError
 from ansible.plugins.loader import lookup_loader
 
@@ -26,6 +28,7 @@ class Rendering:
         template = params["template"]
         if template is None:
             return {}
+        template = os.path.abspath(template)
         # The template gets the complete URLs that the run uses, even if the inventory abbreviates them.
         servers = {"timelock_server_urls": params["timelock"]["servers"]} if params["timelock"] else {}
         made_of = {"template": template, **servers}

@@ -87,7 +87,8 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
     for option, file in named.items():
         files = _TaskFiles(trial, task, loader)
         try:
-            files.load(str(file), task, TaskIteration(variables, WhetherTaskWillRun.SURELY), ())
+            path = os.path.abspath(os.path.expanduser(str(file)))
+            files.load(path, task, TaskIteration(variables, WhetherTaskWillRun.SURELY), ())
         except AnsibleError as error:
             said = f"{option} names {file}, which cannot be loaded: {describe_load_error(error)}."
             raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None

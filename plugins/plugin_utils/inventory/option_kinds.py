@@ -205,8 +205,8 @@ _OPTIONAL_BOOLEAN_OPTIONS = ("atlasdb_service_is_new", "timelock_adopt_namespace
 
 _OPTIONS_CHECKED_ELSEWHERE = (
     "atlasdb_kvs_new_login", "atlasdb_service_name", "timelock_accept_identity", "timelock_accept_unproven",
-    "timelock_accept_jump", "timelock_accept_start_risk", "timelock_client_ssl", "timelock_highest_issued",
-    "timelock_server_urls",
+    "timelock_accept_jump", "timelock_accept_old_namespace", "timelock_accept_start_risk", "timelock_client_ssl",
+    "timelock_highest_issued", "timelock_server_urls",
 )  # fmt: skip
 """The options that are not checked here, since the plan or a node's inspection refuses them with codes of their own."""
 

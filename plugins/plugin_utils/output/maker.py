@@ -14,7 +14,7 @@ from ansible.release import __version__ as ansible_version
 
 from ...module_utils.run.holder import user_name
 
-VERSION = "1.2.0"
+VERSION = "2.0.0"
 """As in galaxy.yml. Ansible requires that plugins read no file in the root of a collection."""
 
 

@@ -6,6 +6,7 @@ atlasdb_runtime_config_path: ""
 atlasdb_config_root: ""
 atlasdb_config_harmless_keys: []
 atlasdb_config_template: ""
+atlasdb_config_template_changes: []
 atlasdb_validate_command: ""
 atlasdb_runtime_config_root: ""
 atlasdb_version: ""

@@ -32,6 +32,14 @@ argument_specs:
         default: ""
         description: The path of the service's runtime configuration file on the node. Some services have this second
           file of AtlasDB settings, which AtlasDB reloads while it runs.
+      atlasdb_config_template_changes:
+        type: list
+        elements: str
+        default: []
+        version_added: 2.0.0
+        description:
+          - The keys outside AtlasDB's blocks that O(atlasdb_config_template) is meant to change, such as
+            V(server.maxThreads). A key includes those below it. The plan refuses any other change, and names its key.
       atlasdb_validate_command:
         type: str
         default: ""
@@ -45,9 +53,8 @@ argument_specs:
         type: str
         default: ""
         description:
-          - A Jinja2 template on the controller, by its absolute path. It must render the whole file
-            O(atlasdb_config_path), configured for TimeLock. Without a template, the collection edits the file on the
-            node.
+          - A Jinja2 template on the controller. It must render the whole file O(atlasdb_config_path), configured for
+            TimeLock. Without a template, the collection edits the file on the node.
           - Do not deploy this template yourself before the migration. A node that starts with a file from this template
             uses TimeLock while the other nodes are still embedded, which corrupts the data.
           - The plan renders your template, and refuses with C(config-template) if the result is not a correct

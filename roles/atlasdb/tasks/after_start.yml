@@ -23,7 +23,7 @@
     - name: Run the hook
       ansible.builtin.import_tasks: run_hook_and_handlers.yml
       vars:
-        atlasdb_hook_file: "{{ atlasdb_after_start_tasks }}"
+        atlasdb_hook_file: "{{ ['.' | realpath, atlasdb_after_start_tasks | expanduser] | path_join }}"
 
     - name: Note that the hook is done
       ansible.builtin.set_fact:

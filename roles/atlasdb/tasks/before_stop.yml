@@ -5,7 +5,7 @@
 - name: Run atlasdb_before_stop_tasks
   ansible.builtin.include_tasks: run_hook_and_handlers.yml
   vars:
-    atlasdb_hook_file: "{{ atlasdb_before_stop_tasks }}"
+    atlasdb_hook_file: "{{ ['.' | realpath, atlasdb_before_stop_tasks | expanduser] | path_join }}"
   when:
     - atlasdb_before_stop_tasks | length > 0
     - atlasdb_offline is not defined

@@ -30,6 +30,7 @@
     reach: "{{ atlasdb_tries_timelock | default(false) }}"
     reach_unchecked: "{{ timelock_reach_unchecked | default('') or omit }}"
     template: "{{ atlasdb_config_template or omit }}"
+    template_changes: "{{ atlasdb_config_template_changes }}"
     # The first look of a run renders the template, and the later ones keep that text.
     looked: >-
       {{ {'content': {'rendering': atlasdb_look.content.rendering}}

@@ -24,6 +24,7 @@
     timelock: "{{ atlasdb_timelock_block }}"
     validate: "{{ atlasdb_validate_command or omit }}"
     template: "{{ atlasdb_config_template or omit }}"
+    template_changes: "{{ atlasdb_config_template_changes }}"
     new_login: "{{ atlasdb_kvs_new_login or omit }}"
     epoch: "{{ atlasdb_run.epoch }}"
     run_id: "{{ atlasdb_run.run_id }}"

@@ -32,7 +32,7 @@ timelock_reverse_on_failure: true
 timelock_reverse_opens_store: false
 timelock_start_together: false
 timelock_rehearse_rolling: false
-timelock_rehearse_closes_store: false
+timelock_rehearse_closes_store: true
 timelock_steady_seconds: 30
 timelock_store_timeout: 60
 timelock_session_wait: 15
@@ -50,6 +50,7 @@ timelock_confirmed_down: []
 timelock_accept_identity: ""
 timelock_accept_start_risk: ""
 timelock_accept_jump: ""
+timelock_accept_old_namespace: ""
 timelock_adopt_namespace: false
 timelock_take_over_run: ""
 timelock_release_lock: ""
@@ -58,7 +59,7 @@ timelock_cleanup_tasks: ""
 timelock_skip_refused: false
 timelock_plan_file: ""
 timelock_status_file: ""
-timelock_fresh: false
+timelock_fresh: true
 timelock_history_hours: 0
 timelock_repair: false
 timelock_report_dir: >-

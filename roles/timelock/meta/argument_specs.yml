@@ -61,16 +61,14 @@ argument_specs:
             else is connected to the store.
       timelock_rehearse_closes_store:
         type: bool
-        default: false
+        default: true
         version_added: 1.1.0
         description:
-          - Whether a rehearsal closes the store, which means that it puts a mark on the store's timestamp table. The
-            mark protects the data from a node that gets its configuration for TimeLock too early. Such a node does not
-            serve while the mark is there. Embedded nodes work as before.
-          - To close the store, a rehearsal puts a mark on the store's timestamp table while all nodes are down. You
-            therefore cannot combine this variable with O(timelock_rehearse_rolling), which keeps some nodes up. On
-            PostgreSQL, AtlasDB versions before 0.253.2 ignore the mark, so it does not protect a service with such a
-            version.
+          - Whether a rehearsal closes the store, which means that it puts a mark on the store's timestamp table. A node
+            that gets its configuration for TimeLock too early does not serve while the mark is there. Embedded nodes
+            work as before.
+          - That needs all nodes down, so a rehearsal with O(timelock_rehearse_rolling) leaves the store as it is. On
+            PostgreSQL, AtlasDB versions before 0.253.2 ignore the mark.
 
   status:
     short_description: Show the state of each service
@@ -82,10 +80,10 @@ argument_specs:
         description: A file on the controller to which C(status.yml) writes what it finds, as JSON without secrets.
       timelock_fresh:
         type: bool
-        default: false
+        default: true
         description:
           - Whether the playbook C(status) takes a timestamp from each service's namespace. That is the only way to read
-            TimeLock's counter. With V(false), the status skips the checks that need the counter.
+            TimeLock's counter. With V(false), the status calls no service on TimeLock consistent.
           - Playbooks such as C(migrate) check the service after their last step. This variable also decides whether
             that final check takes a timestamp from TimeLock. The playbook C(plan) ignores the variable.
       timelock_history_hours:
@@ -169,8 +167,9 @@ argument_specs:
     description:
       - Every procedure begins with this plan, and reads these variables. Set them for all hosts.
       - O(timelock_adopt_namespace), O(timelock_accept_unproven), O(timelock_accept_identity),
-        O(timelock_accept_start_risk), O(timelock_accept_jump), O(timelock_ignore_sessions),
-        O(timelock_kvs_known_clients) and O(timelock_kvs_poolers) may instead be set for the group of one service.
+        O(timelock_accept_start_risk), O(timelock_accept_jump), O(timelock_accept_old_namespace),
+        O(timelock_ignore_sessions), O(timelock_kvs_known_clients) and O(timelock_kvs_poolers) may instead be set for
+        the group of one service.
     author: the atlasdb.timelock authors
     options:
       <<: [*migrate, *rehearse, *status, *reverse, *rename, *server_list, *release_lock]
@@ -192,8 +191,8 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The version of the TimeLock servers, such as V(0.905.0). Set it so that the plan can check the version,
-            which the servers do not report themselves.
+          - The version of the TimeLock servers, such as V(0.905.0). The plan finds out by itself whether a server has
+            0.677.0 or later, and refuses any other unless this variable names a safe version.
           - The plan refuses a version below 0.643.0, because such a server can issue a timestamp twice. It also refuses
             a version that is too old for a service's AtlasDB client.
           - Give the version of AtlasDB from which the servers were built. Palantir's own TimeLock packages are numbered
@@ -474,8 +473,9 @@ argument_specs:
         description:
           - Lets a run continue although the plan predicts that a node will not start again. The value is your reason,
             such as V(a hook installs the new password). The plan and the report show each prediction with your reason.
-          - If you set this variable and a node really does not start again, the service might stay down. The run still
-            makes all checks that protect the timestamps.
+          - It also accepts a restart that would lose a setting, such as a Java agent.
+          - If a node really does not start again, the service might stay down. The run still makes all checks that
+            protect the timestamps.
       timelock_accept_jump:
         type: str
         default: ""
@@ -487,6 +487,13 @@ argument_specs:
           - If a service's timestamps jump ahead by more than 10^14, AtlasDB's targeted sweep stalls for two days or
             more. That sweep deletes old versions of data. You cannot undo the jump. This variable overrides the plan's
             refusal of such a jump (C(jump-too-large)), and no other refusal.
+      timelock_accept_old_namespace:
+        type: str
+        default: ""
+        version_added: 2.0.0
+        description:
+          - Lets a rename begin. Set it to a sentence that says why no copy of the old configuration can start a node.
+            TimeLock cannot close the old namespace, and a node that starts with it corrupts the data.
       timelock_adopt_namespace:
         type: bool
         default: false
@@ -506,9 +513,8 @@ argument_specs:
       timelock_cleanup_tasks:
         type: path
         default: ""
-        description: A task file on the controller, by its absolute path. Its tasks run once, on the controller, at the
-          end of a run, even if the run is refused. They can read the variable C(timelock_run_failed) to see whether the
-          run will fail.
+        description: A task file on the controller. Its tasks run once, on the controller, at the end of a run, even if
+          the run is refused. They can read the variable C(timelock_run_failed) to see whether the run will fail.
       timelock_skip_refused:
         type: bool
         default: false

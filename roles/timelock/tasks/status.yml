@@ -23,7 +23,7 @@
 - name: Keep the status in a file
   ansible.builtin.copy:
     content: "{{ timelock_first_plan | atlasdb.timelock.run_document('status') | to_nice_json }}\n"
-    dest: "{{ timelock_status_file }}"
+    dest: "{{ timelock_status_file | expanduser | realpath }}"
     mode: "0600"
   delegate_to: localhost
   vars: {ansible_become: false}

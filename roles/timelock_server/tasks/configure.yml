@@ -5,8 +5,8 @@
 - name: Copy the key store
   ansible.builtin.copy:
     src: >-
-      {{ timelock_server_lab_ca_directory ~ '/' ~ inventory_hostname ~ '.p12' if timelock_server_is_lab
-         else timelock_server_keystore }}
+      {{ timelock_server_ca_folder ~ '/' ~ inventory_hostname ~ '.p12' if timelock_server_is_lab
+         else timelock_server_keystore | expanduser | realpath }}
     dest: "{{ timelock_server_keystore_file }}"
     owner: "{{ timelock_server_user }}"
     group: "{{ timelock_server_user }}"
@@ -18,7 +18,8 @@
 - name: Copy the trust store
   ansible.builtin.copy:
     src: >-
-      {{ timelock_server_lab_ca_directory ~ '/ca.pem' if timelock_server_is_lab else timelock_server_truststore }}
+      {{ timelock_server_ca_folder ~ '/ca.pem' if timelock_server_is_lab
+         else timelock_server_truststore | expanduser | realpath }}
     dest: "{{ timelock_server_truststore_file }}"
     owner: "{{ timelock_server_user }}"
     group: "{{ timelock_server_user }}"

@@ -4,7 +4,7 @@
 ---
 - name: Make a folder for the authority
   ansible.builtin.file:
-    path: "{{ timelock_server_lab_ca_directory }}"
+    path: "{{ timelock_server_ca_folder }}"
     state: directory
     mode: "0700"
   delegate_to: localhost
@@ -29,10 +29,10 @@
       - -addext
       - keyUsage=critical,keyCertSign,cRLSign
       - -keyout
-      - "{{ timelock_server_lab_ca_directory }}/ca.key"
+      - "{{ timelock_server_ca_folder }}/ca.key"
       - -out
-      - "{{ timelock_server_lab_ca_directory }}/ca.pem"
-    creates: "{{ timelock_server_lab_ca_directory }}/ca.pem"
+      - "{{ timelock_server_ca_folder }}/ca.pem"
+    creates: "{{ timelock_server_ca_folder }}/ca.pem"
   delegate_to: localhost
   vars: {ansible_become: false}
   run_once: true
@@ -44,9 +44,9 @@
       - req
       - -x509
       - -CA
-      - "{{ timelock_server_lab_ca_directory }}/ca.pem"
+      - "{{ timelock_server_ca_folder }}/ca.pem"
       - -CAkey
-      - "{{ timelock_server_lab_ca_directory }}/ca.key"
+      - "{{ timelock_server_ca_folder }}/ca.key"
       - -newkey
       - ec
       - -pkeyopt
@@ -63,10 +63,10 @@
       - -addext
       - basicConstraints=critical,CA:FALSE
       - -keyout
-      - "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.key"
+      - "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.key"
       - -out
-      - "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.pem"
-    creates: "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.pem"
+      - "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.pem"
+    creates: "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.pem"
   delegate_to: localhost
   vars: {ansible_become: false}
 
@@ -79,16 +79,16 @@
       - -name
       - timelock
       - -inkey
-      - "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.key"
+      - "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.key"
       - -in
-      - "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.pem"
+      - "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.pem"
       - -certfile
-      - "{{ timelock_server_lab_ca_directory }}/ca.pem"
+      - "{{ timelock_server_ca_folder }}/ca.pem"
       - -passout
       - env:TIMELOCK_STORE_PASSWORD
       - -out
-      - "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.p12"
-    creates: "{{ timelock_server_lab_ca_directory }}/{{ inventory_hostname }}.p12"
+      - "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.p12"
+    creates: "{{ timelock_server_ca_folder }}/{{ inventory_hostname }}.p12"
   environment:
     TIMELOCK_STORE_PASSWORD: "{{ timelock_server_password }}"
   delegate_to: localhost

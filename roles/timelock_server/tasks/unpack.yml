@@ -30,7 +30,7 @@
 
 - name: Copy the package
   ansible.builtin.copy:
-    src: "{{ timelock_server_distribution }}"
+    src: "{{ timelock_server_distribution | expanduser | realpath }}"
     dest: "{{ timelock_server_package }}"
     owner: root
     group: root

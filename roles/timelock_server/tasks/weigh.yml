@@ -57,7 +57,7 @@
   vars:
     timelock_server_lines: >-
       {{ timelock_server_weighed.lines
-         + (['TLS uses a private certificate authority, for labs only, in ' ~ timelock_server_lab_ca_directory]
+         + (['TLS uses a private certificate authority, for labs only, in ' ~ timelock_server_ca_folder]
             if timelock_server_is_lab else [])
          + (['The certificates of the servers are not verified: timelock_validate_certs is false']
             if timelock_server_tls and not timelock_server_connection.validate_certs else []) }}

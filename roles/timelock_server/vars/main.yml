@@ -17,6 +17,7 @@ timelock_server_first: >-
      | sort(attribute='member') | first }}
 timelock_server_is_lab: "{{ 'timelock_server_lab_ca' | atlasdb.timelock.typed }}"
 timelock_server_tls: "{{ timelock_server_is_lab or timelock_server_keystore | length > 0 }}"
+timelock_server_ca_folder: "{{ timelock_server_lab_ca_directory | expanduser | realpath }}"
 # The URLs are in lower case, as timelock_info returns them.
 timelock_server_base_url: >-
   {{ ('https://' if timelock_server_tls else 'http://') ~ timelock_server_member | lower }}
@@ -27,7 +28,7 @@ timelock_server_connection:
   servers: "{{ timelock_server_base_urls }}"
   ca_path: >-
     {{ timelock_ca_path | default('')
-       or (timelock_server_lab_ca_directory ~ '/ca.pem' if timelock_server_is_lab else omit) }}
+       or (timelock_server_ca_folder ~ '/ca.pem' if timelock_server_is_lab else omit) }}
   client_cert: "{{ timelock_client_cert | default('') or omit }}"
   client_key: "{{ timelock_client_key | default('') or omit }}"
   validate_certs: "{{ 'timelock_validate_certs' | atlasdb.timelock.typed | default(true) }}"
@@ -54,7 +55,7 @@ timelock_server_files: >-
      + ([timelock_server_unit_file] if timelock_server_manager == 'systemd' else [])
      + ([timelock_server_keystore_file, timelock_server_truststore_file] if timelock_server_tls else []) }}
 timelock_server_password: >-
-  {{ lookup('ansible.builtin.password', timelock_server_lab_ca_directory ~ '/keystore-password', length=24,
+  {{ lookup('ansible.builtin.password', timelock_server_ca_folder ~ '/keystore-password', length=24,
             chars=['ascii_letters', 'digits'])
      if timelock_server_is_lab and not timelock_server_keystore_password else timelock_server_keystore_password }}
 timelock_server_cluster:

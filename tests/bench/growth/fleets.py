@@ -151,6 +151,11 @@ class Fleet:
 
 
 class _TimeLock:
+    urls: tuple[str, ...] = ()
+
+    def find_servers_that_may_be_old(self, _urls: object) -> dict[str, str]:
+        return {}
+
     def ping(self, _namespace: str) -> None:
         pass
 

@@ -10,6 +10,7 @@ import pytest
 
 from histories.backups import (
     CLOSING,
+    NOT_CLOSING,
     RAISE,
     STATUS,
     Backup,
@@ -166,9 +167,9 @@ def test_a_raise_restarts_serving_nodes_but_not_beside_a_job_that_has_taken_a_bl
 @pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
 def test_a_store_is_closed_before_the_night_opened_again_and_migrated(setup, options):
     simulation = after(CLOSING + " -e timelock_rehearse_rolling=true", setup=setup, options=options, waits=True)
-    assert simulation.screen.refused == ("rehearsal-needs-outage",)
     world, early = simulation.world, simulation.world.hosts[-1]
-    for command, state in ((CLOSING, CLOSED), (REPAIR + "open", OPEN), ("rehearse.yml", OPEN), (CLOSING, CLOSED)):
+    assert (simulation.screen.refused, world.store) == ((), OPEN)
+    for command, state in ((CLOSING, CLOSED), (REPAIR + "open", OPEN), (NOT_CLOSING, OPEN), (CLOSING, CLOSED)):
         simulation.type(command)
         assert world.store == state, simulation.screen.text
     for content, serves in ((world.chart["orders"], False), (early.content, True)):
@@ -192,7 +193,7 @@ def test_the_alarm_at_a_clients_own_migration_ends_with_the_printed_command():
 
 EACH_KIND_OF_RUN = {
     "migration": ([], [Command(MIGRATE)]),
-    "rehearsal": ([], [Command("rehearse.yml")]),
+    "rehearsal": ([], [Command(NOT_CLOSING)]),
     "rolling rehearsal": ([], [Command("rehearse.yml -e timelock_rehearse_rolling=true")]),
     "closing": ([], [Command(CLOSING)]),
     "opening": ([Command(CLOSING)], [Command(REPAIR + "open")]),
@@ -228,13 +229,13 @@ def test_each_restore_from_before_and_after_each_kind_of_run_ends_well(run, setu
         ([CLOSING], [], [STORE], POSTGRES, True),
         ([CLOSING], [], [TABLES], CASSANDRA, True),
         ([CLOSING], [], [TABLES], POSTGRES, False),
-        ([], ["rehearse.yml"], [TABLES], CASSANDRA, False),
-        ([], ["rehearse.yml"], [STORE], POSTGRES, False),
-        ([], ["rehearse.yml"], [STORE, HOSTS], POSTGRES, True),
+        ([], [NOT_CLOSING], [TABLES], CASSANDRA, False),
+        ([], [NOT_CLOSING], [STORE], POSTGRES, False),
+        ([], [NOT_CLOSING], [STORE, HOSTS], POSTGRES, True),
         ([MIGRATE], [], [STORE, TIMELOCK], POSTGRES, True),
         ([MIGRATE], [], [TIMELOCK], POSTGRES, False),
         ([MIGRATE], [REVERSE], [TABLES_ALONE, FILES], POSTGRES, False),
-        ([MIGRATE], [REVERSE, MIGRATE], [TABLES_ALONE, TIMELOCK], POSTGRES, True),
+        ([MIGRATE], [REVERSE, MIGRATE], [TABLES_ALONE, TIMELOCK], POSTGRES, False),
     ],
 )
 def test_the_judge_excuses_only_a_restore_that_leaves_no_sign(before, later, parts, setup, is_excused):
@@ -248,7 +249,7 @@ def test_the_judge_compares_the_punches_with_the_nodes_namespace_if_the_record_n
     backup = back_up(world)
     restore(simulation, {TABLES_ALONE: backup})
     follow_status(simulation)
-    assert "namespace" not in world.record.document
+    del world.record.document["namespace"]  # As a run of 1.2.0 left it, which went on without a record.
 
     restore(simulation, {TABLES: backup, TIMELOCK: backup})
 
@@ -309,3 +310,14 @@ def test_a_node_with_the_file_from_before_a_rename_is_not_turned_away_but_repeat
 @pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 400), marks=pytest.mark.long("draws"))], ids=str)
 def test_drawn_restores_end_with_a_serving_service_and_no_timestamp_back(seeds):
     assert [finding.story for seed in seeds if (finding := BackupDraw(seed, {}).judge())] == []
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+def test_a_backup_without_the_record_from_before_a_rollback_gets_a_repair_and_no_start(setup):
+    simulation = restored(["migrate.yml"], ["reverse.yml"], [TABLES_ALONE, HOSTS], setup=setup)
+    simulation.type("resume.yml")
+    assert simulation.screen.refused and not any(host.client for host in simulation.world.hosts)
+    simulation.type(STATUS)
+    assert "wrong" in simulation.screen.text and "timelock_repair_action=invalidate" in simulation.screen.text
+    follow_status(simulation)
+    assert all(map(simulation.world.serves, simulation.world.hosts))

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import pytest
 
-from histories.backups import CLOSING, STATUS
+from histories.backups import CLOSING, NOT_CLOSING, STATUS
 from histories.controller import simulating
 from histories.history import History
 from histories.known import killed
@@ -118,7 +118,7 @@ def test_a_rollback_does_not_take_the_originals_namespace_for_that_of_the_copy()
     assert_is_refused_and_changes_nothing(refreshed([MIGRATE]), REVERSE)
 
 
-@pytest.mark.parametrize("command", [MIGRATE, "rehearse.yml", CLOSING])
+@pytest.mark.parametrize("command", [MIGRATE, NOT_CLOSING, CLOSING])
 def test_the_copied_record_of_a_rollback_does_not_give_a_copy_the_namespace(command):
     staging = refreshed([MIGRATE, REVERSE], keeps_record=True)
     start_nodes(staging)
@@ -135,7 +135,7 @@ def test_opening_a_copy_gives_it_no_namespace():
 
 @pytest.mark.parametrize("keeps_record", [False, True])
 @pytest.mark.parametrize(
-    ("action", "dumped_after", "later"), [("fast-forward", [MIGRATE], []), ("invalidate", ["rehearse.yml"], [MIGRATE])]
+    ("action", "dumped_after", "later"), [("fast-forward", [MIGRATE], []), ("invalidate", [NOT_CLOSING], [MIGRATE])]
 )
 def test_a_copy_with_the_originals_files_moves_its_counter_only_if_it_is_adopted(
     action, dumped_after, later, keeps_record

@@ -16,6 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.result
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 
+from histories.backups import NOT_CLOSING
 from histories.controller import CLOCK, Run, simulating
 from histories.history import Command, Event, History
 from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
@@ -101,7 +102,7 @@ def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_el
         seen = describe(machine, *look)
         return {**seen, "sockets": [*seen["sockets"], {"local": "127.0.1.9:5000", "remote": "127.0.6.1:8421"}]}
 
-    simulation = after(Command("rehearse.yml"))
+    simulation = after(Command(NOT_CLOSING))
     world = simulation.world
     for host in world.hosts:
         world.write(host, CONFIG, world.chart["orders"])
@@ -882,7 +883,8 @@ _ADDED, _DROPPED = Event("add_embedded"), Event("drop", _FURTHER)
 
 
 def test_a_further_node_that_no_run_could_know_of_is_a_stray_client_that_does_not_count():
-    history = History((MIGRATE, _ADDED, _DROPPED, REVERSE), setup=BLIND)
+    without_timelock = Command("reverse.yml -e timelock_lost=true -e timelock_highest_issued=NUMBER")
+    history = History((MIGRATE, _ADDED, _DROPPED, Event("destroy_timelock"), without_timelock), setup=BLIND)
     world = as_told(history).world
     assert world.has_met_stray and [host.name for host in world.hosts if world.is_excused(host)] == [_FURTHER]
     assert replay(history, MIGRATED) is None

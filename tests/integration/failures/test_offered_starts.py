@@ -11,7 +11,7 @@ import re
 
 import pytest
 
-from histories.backups import CLOSING, RAISE, STATUS, back_up, follow_status, restore
+from histories.backups import CLOSING, NOT_CLOSING, RAISE, STATUS, back_up, follow_status, restore
 from histories.controller import simulating
 from histories.history import Event, History
 from histories.known import ONE, THREE, TWO, Edit, killed
@@ -62,7 +62,7 @@ def move_database(simulation: Simulation) -> None:
 
 
 @pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
-@pytest.mark.parametrize("runs", [[CLOSING], ["rehearse.yml"], ROLLED_BACK])
+@pytest.mark.parametrize("runs", [[CLOSING], [NOT_CLOSING], ROLLED_BACK])
 def test_tables_from_before_a_run_get_the_raise_and_no_start_on_any_screen(runs, setup):
     simulation = after(setup=setup)
     backup = copy.deepcopy(simulation.world)
@@ -74,7 +74,7 @@ def test_tables_from_before_a_run_get_the_raise_and_no_start_on_any_screen(runs,
         assert not OFFERS_START.search(simulation.screen.text), command
     assert is_alarm(simulation.screen.text)
     assert "no action is needed" not in simulation.screen.text
-    assert (IS_OPEN in simulation.screen.text) == (runs != ["rehearse.yml"])
+    assert (IS_OPEN in simulation.screen.text) == (runs != [NOT_CLOSING])
     assert follow_status(simulation)[0].endswith("timelock_repair_action=raise")
 
 

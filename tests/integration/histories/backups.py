@@ -36,12 +36,13 @@ from .search import Draw
 from .servers import Cassandra
 from .world import BLOCK, CLOSED, CONFIG, INVALIDATED, OPEN, Violation, parse
 
-STATUS = "status.yml -e timelock_fresh=true"
-CLOSING = "rehearse.yml -e timelock_rehearse_closes_store=true"
+STATUS = "status.yml"
+CLOSING = "rehearse.yml"
+NOT_CLOSING = "rehearse.yml -e timelock_rehearse_closes_store=false"
 RAISE = "repair.yml -e timelock_repair_action=raise"
 _OF_EMBEDDED = [
     *["migrate.yml"] * 5,
-    "rehearse.yml",
+    NOT_CLOSING,
     "rehearse.yml -e timelock_rehearse_rolling=true",
     *[CLOSING] * 2,
     "repair.yml -e timelock_repair_action=open",

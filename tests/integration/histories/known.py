@@ -190,9 +190,9 @@ CASES = {
         setup=BLIND,
     ),
     "a command confirms an unknown client also if the held node was replaced": _case(
-        [Command("migrate.yml", (STRAY,)), Event("replace", ONE)],
+        [Command("migrate.yml", (STRAY,)), Event("lose_store_ssh"), Event("replace", ONE)],
         Edit("planning/next_command.py", " or service.confirmed_client):", "):"),
-        nodes=1, setup=BLIND,
+        nodes=1, setup=CASSANDRA,
     ),
     "the status offers the fence in place of a word for an unknown client": _case(
         [Command("rehearse.yml", (Event("start_stray", None, "stop", 2), Event("kill", None, "read", 2)))],
@@ -213,7 +213,7 @@ CASES = {
     "a node is started by hand although another has left the inventory": _case(
         [Command("migrate.yml", (Event("lose_store", None, "stop", 6),)), Event("release", "orders-5"),
          Event("die_and_drop", ONE)],
-        Edit("planning/next_command.py", '- {"inventory-node-missing"}', ""),
+        Edit("planning/next_command.py", "- _CODES_OF_A_MOVE", ""),
         nodes=5, setup=POOLED, options=(FENCE,),
     ),
     "a fence that lacks a replica can be given up": _case(
@@ -250,7 +250,7 @@ CASES = {
         [MIGRATE, Event("add_fence"), Event("die", TWO),
          *(Command(f"{name}.yml -e timelock_confirmed_down={TWO}") for name in ("reverse", "migrate"))],
         Edit("planning/checks/node_checks.py", "is_locked_out(service.store, login)"),
-        setup=BLIND,
+        setup=CASSANDRA,
     ),
     "the sessions of an unchecked pooler are not called a second timestamp service": _case(
         [Command("migrate.yml", (Event("reboot", ONE, "stop"), Event("lose_store_ssh", None, "invalidate")))],
@@ -265,7 +265,8 @@ CASES = {
     ),
     "a node behind an unchecked pooler is stopped if its session may be the unknown client's": _case(
         [MIGRATE, Event("break_start", THREE), Event("lose_store_ssh"), Event("die", TWO),
-         Command(f"reverse.yml -e timelock_confirmed_down={TWO}", (STRAY._replace(step="reverse_start_first"),))],
+         Command(f"reverse.yml -e timelock_confirmed_down={TWO} -e timelock_accept_unproven=checked",
+                 (STRAY._replace(step="reverse_start_first"),))],
         Edit(_SECOND, 'f"{CODES[SECOND_SERVICE_CODE]} If you find none, stop {may_run}."', "None"),
         waits=True, setup=POOLED, options=(FENCE,),
     ),
@@ -341,7 +342,7 @@ CASES = {
         [Command(RENAME, sabotage=723183725), ABORT._replace(sabotage=245798167), Event("start_stray"),
          Command("rehearse.yml -e timelock_rehearse_rolling=true", sabotage=694672047)],
         Edit("gate/locking.py", "were_free and not store.unfinished", "not store.unfinished"),
-        setup=BLIND, waits=True, is_hostile=True,
+        setup=BLIND, options=(FENCE,), waits=True, is_hostile=True,
     ),
     "no start is printed for tables that were restored beside the record": _case(
         [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],

@@ -9,7 +9,7 @@ import copy
 from collections.abc import Mapping
 
 from .servers import Cassandra
-from .world import CONFIG, INVALIDATED, OPEN, World, parse
+from .world import CONFIG, INVALIDATED, OPEN, World
 
 STORE = "the store"
 """A snapshot of the database's disks. It has the record, the logins and the tables' identity of its time."""
@@ -103,7 +103,7 @@ def can_be_seen(world: World, backups: Mapping[str, World]) -> bool:
         return False
     epoch_of_backup = _get_epoch(stores[0])
     if any(host.epoch > max(epoch_of_backup, _get_epoch(world)) for host in world.hosts):
-        return not _passes_for_dropped_record(world)
+        return True
     if not world.record:
         return False
     left = world.store_left_by_run
@@ -115,14 +115,6 @@ def can_be_seen(world: World, backups: Mapping[str, World]) -> bool:
         return False  # The only run has died between its lock and its note of the store.
     has_new_table = left.table_oid != world.table_oid and not world.is_on_cassandra
     return has_new_table and world.store != INVALIDATED
-
-
-def _passes_for_dropped_record(world: World) -> bool:
-    """Return whether all looks as if somebody had only dropped the record of a service on TimeLock."""
-    if world.record or world.store != INVALIDATED or not world.source:
-        return False
-    files = [parse(host.content) for host in world.hosts]
-    return all(file and file.namespace == world.source for file in files)
 
 
 def _get_epoch(world: World) -> int:

@@ -95,7 +95,7 @@ class Store(interface.Store):
     def session_view(self):
         entry = POOLER if self._world.setup == POOLED else POSTGRES_SERVER
         server = {"address": POSTGRES_SERVER.partition(":")[0], "entries": [entry], "straight": [POSTGRES_SERVER]}
-        return {"complete": True, "server": {**server, "locks": []}}
+        return {"complete": True, "server": {**server, "locks": [], "writable_for": None}}
 
     def _admit(self, guard):
         """Apply the product's rule for the lock, and raise Violation if that admits a run which has lost it."""
@@ -114,6 +114,10 @@ class Store(interface.Store):
         if self._world.bound != expected_bound:
             raise bound.another_number(self._world.bound, expected_bound)
         return self._change(guard, INVALIDATED, expected_bound)
+
+    def invalidate_higher(self, expected, guard):
+        bound_rules.require_unchanged(self.read(), expected)
+        return self._change(guard, INVALIDATED, bound_rules.next_bound(expected, 0, self.record()))
 
     def restore(self, at_least, guard, raise_only=False, guarded=False):
         before = self.read()
@@ -229,6 +233,9 @@ class TimeLock:
 
     def namespaces(self):
         return list(self._world.namespaces)
+
+    def find_servers_that_may_be_old(self, _urls):
+        return {}
 
     def ping(self, namespace):
         self._world.namespaces.setdefault(namespace, 0)

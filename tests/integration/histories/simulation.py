@@ -20,7 +20,9 @@ from .hostile import HostileRun
 from .screen import Screen, check_words
 from .world import (
     ACCEPTS_FAILOVER,
+    BLIND,
     CLOSED,
+    FENCE,
     INVALIDATED,
     NO_NETWORK,
     OPENS_STORE,
@@ -33,7 +35,8 @@ from .world import (
 
 PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
-_REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|take_over_run)=)(\S+)")
+VOUCHING_FOR_RENAME = " -e timelock_accept_old_namespace=deleted"
+_REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|accept_old_namespace|take_over_run)=)(\S+)")
 _ADVICE_TO_RETIRE = (
     "Keep one node|keep it down and out|Shut .* down for good|Do not start a node that stays held"
 )
@@ -143,11 +146,33 @@ class Simulation:
             return False
         return not ("timelock_lost" in text and self.world.has_timelock and self.world.namespaces)
 
+    def _add_reasons(self, text):
+        """Return the command with the reasons without which the plan would refuse it in this set-up."""
+        world = self.world
+        if text.startswith("rename_namespace.yml") and "accept_old_namespace" not in text:
+            text += VOUCHING_FOR_RENAME
+        # Without cassandra_nodes and a fence, the operator looks at Cassandra's connections by hand.
+        is_blind = world.setup == BLIND and FENCE not in world.options
+        return text + VOUCHING if is_blind and "accept_unproven" not in text and self._can_wait(text) else text
+
+    def _can_wait(self, text):
+        """Return whether the command is about a run that has not changed the source of the timestamps yet."""
+        world, is_unfinished = self.world, faults.is_unfinished(self.world)
+        if text.startswith(("reverse", "rename")):
+            return not is_unfinished and "timelock_lost" not in text
+        if text.startswith("status") and not (is_unfinished and self.is_honest(VOUCHING)):
+            return False
+        is_on_the_way_back = is_unfinished and world.record.document["direction"] == "reverse"
+        is_embedded = world.store != INVALIDATED and not is_on_the_way_back
+        return text == "repair.yml" or (is_embedded and text.startswith(("migrate", "rehearse", "resume", "status")))
+
     def type(self, text, events_at=lambda _run, _call: (), sabotage=0):
         """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
-        if not self.is_honest(text):
-            return
         self.history = self.history.followed_by(Command(text, (), sabotage))
+        text = self._add_reasons(text)
+        if not self.is_honest(text):
+            self.history = self.history._replace(entries=self.history.entries[:-1])
+            return
         self.story.append(f"The operator types {text}.")
         shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
         world, before, on_record = self.world, self._snapshot(), self._names_on_record()
@@ -337,6 +362,7 @@ class Simulation:
         world, document = self.world, self.world.record.document if self.world.record else {}
         names = sorted({SERVICE, *filter(None, map(document.get, ("namespace", "rename_to", "renamed_from")))})
         commands = [f"{name}.yml" for name in ("resume", "abort", "migrate", "reverse", "repair", "rehearse")]
+        commands.append("rehearse.yml -e timelock_rehearse_closes_store=false")
         commands += [f"rename_namespace.yml -e timelock_rename_to={name}" for name in names]
         dead = [*world.destroyed, *(name for host in world.hosts if not host.is_on for name in host.names)]
         dead = [name for name in dead if name in self._names_on_record() or world.host(name)]

@@ -412,9 +412,7 @@ class World:
         )
         if state == INVALIDATED != self.store and counter <= number:
             self.report_danger("the store is invalidated, and TimeLock is not above it")
-        # A repair renews the backup of a restored store that way, while no node has an embedded file.
-        is_renewed = self.was_restored and all((own := parse(host.content)) and own.namespace for host in self.hosts)
-        if state != INVALIDATED == self.store and not is_renewed and number <= max(self.bound, self.highest):
+        if state != INVALIDATED == self.store and number <= max(self.bound, self.highest):
             self.report_danger("a bound is made live that is not above all that was issued")
         self.store, self.bound, self.record_of_standby = state, number, None
         self.is_rolled_back &= state != INVALIDATED

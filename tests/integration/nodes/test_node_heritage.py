@@ -105,8 +105,7 @@ def test_a_service_comes_back_with_its_user_groups_limits_umask_and_environment(
 
 def test_a_script_that_changes_the_user_is_run_by_root_and_not_with_what_would_steer_root(service):
     orders = service("command", "", AS_USER, BASH_ENV="/tmp/of-the-user")
-    (note,) = done(orders.host.info(**orders.options))["not_carried"]
-    assert note.endswith("when it changes the user, and BASH_ENV")
+    assert done(orders.host.info(**orders.options))["not_carried"] == ["the variable BASH_ENV"]
     orders.restart()
     now = orders.process()
     assert now | {"environment": None} == orders.was | {"environment": None}
@@ -123,7 +122,7 @@ def test_a_start_that_hides_how_it_changes_the_user_is_run_by_root_once_it_has_a
 def test_a_java_agent_that_the_script_appends_is_there_once_and_a_session_of_before_is_forgotten(service):
     first = 'export JAVA_OPTS="$JAVA_OPTS -javaagent:/jmx.jar"'
     orders = service("sls", AS_USER, first=first, JAVA_OPTS="-Xmx1g", SSH_AUTH_SOCK="/tmp/gone")
-    assert done(orders.host.info(**orders.options))["not_carried"] == ["the Java agent in JAVA_OPTS"]
+    assert done(orders.host.info(**orders.options))["not_carried"] == []
     orders.restart()
     now = orders.process()["environment"]
     assert now["JAVA_OPTS"] == "-Xmx1g -javaagent:/jmx.jar" and "SSH_AUTH_SOCK" not in now
@@ -212,3 +211,8 @@ def test_a_program_and_a_key_store_that_are_gone_are_found_while_the_service_run
     found = done(orders.host.info(**asked))
     (note,) = found["start_obstacles"]
     assert (str(program) in note["found"], note["is_grave"], found["missing_files"]) == (True, False, [str(program)])
+
+
+def test_a_java_agent_that_the_script_does_not_add_would_be_lost(service):
+    orders = service("sls", AS_USER, JAVA_OPTS="-javaagent:/jmx.jar")
+    assert done(orders.host.info(**orders.options))["not_carried"] == ["the Java agent in JAVA_OPTS"]

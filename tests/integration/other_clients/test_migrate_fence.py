@@ -11,6 +11,8 @@ import json
 import os
 import re
 import signal
+import tempfile
+from pathlib import Path
 
 import psycopg
 import pytest
@@ -227,3 +229,23 @@ def test_each_remedy_gets_the_next_run_further_there_and_back_after_an_administr
         assert follow_remedies("reverse.yml") >= 4
         services.assert_as_before()
         assert logins.superuser(f"SELECT FROM pg_roles WHERE rolcreaterole AND rolname IN ('{old}', '{new}')") == []
+
+
+def test_a_promoted_standby_that_the_node_does_not_use_is_refused_whatever_stands_in(lab, tmp_path):
+    """The node stays connected to the old primary. A proxy before both would look the same."""
+    with fleet(lab, tmp_path, 1) as services, tempfile.TemporaryDirectory() as folder:
+        (service,) = services.services
+        fence = fence_logins.for_a_fence(lab, service)
+        services.await_more_timestamps()
+        os.chmod(folder, 0o755)
+        standby = lab.postgres.standby(Path(folder, "standby"), "127.0.0.9")
+        try:
+            with standby.connect() as session:
+                session.execute("SELECT pg_promote()")
+            fence["atlasdb_kvs_overrides"]["hosts"] = ["127.0.0.9"]
+            services.set(**fence, timelock_accept_unproven="looked", timelock_accept_identity="moved")
+            run = services.play("migrate.yml")
+        finally:
+            standby.stop()
+        assert [reason.split(": ")[1] for reason in run.reasons] == ["kvs-identity"] and run.begun() == [], run.tail
+        services.assert_as_before()

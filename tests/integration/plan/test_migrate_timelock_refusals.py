@@ -69,6 +69,19 @@ def test_the_plan_refuses_wrong_servers_an_old_version_and_an_inventory_without_
     assert one.look() == before
 
 
+def _before_0_677(target: str, status: int, body: bytes) -> tuple[int, bytes]:
+    return (404, b"") if target.endswith("/tl/multi/ul") else (status, body)
+
+
+def test_a_timelock_that_may_issue_a_timestamp_twice_needs_a_safe_version_in_the_inventory(one):
+    one.rest()
+    with proxies(one.lab.settings.timelock_urls, _before_0_677) as urls:
+        (reason,) = one.refused(*_servers(urls)).reasons
+        assert "timelock-too-old: " in reason and all(url in reason for url in urls), reason
+        planned = one.play("plan.yml", *_servers(urls), "-e", "timelock_server_version=0.905.0")
+        assert planned.ok, planned.tail
+
+
 def _refused_before_the_stop(services: Fleet, *arguments: str) -> list[str]:
     """The codes with which migrate.yml refuses after the plan, the service having run all the time."""
     ((service,), (node,)) = services.services, services.nodes

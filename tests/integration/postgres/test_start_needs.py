@@ -138,6 +138,7 @@ def plan(
         view |= start_trial.try_store_for_start(store, look["kvs"], logins, nodes, view)
     request = SimpleNamespace(rehearsal=rehearsal, rolls_back_without_timelock=False)
     service = SimpleNamespace(nodes=nodes, store=view, request=request, is_in_between=is_in_between)
+    service.can_wait = lambda _plan: not is_in_between
     return start_checks.check_nodes_would_start(service, ActionPlan(MIGRATE, names, (), True, False, False))
 
 

@@ -220,7 +220,13 @@ def test_a_plan_shows_how_the_configuration_files_would_change(story):
 
 def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan_its_estimate(story):
     told, planned = story.rehearsal, "\n".join(story.runs["all"].said() + story.runs["one"].said())
-    assert told.run.ok and told.after == told.before and not told.not_restarted, told.run.tail
+    assert told.run.ok and not told.not_restarted, told.run.tail
+    for after, before in zip(told.after, told.before, strict=True):
+        assert after | {"database": None} == before | {"database": None}
+        if isinstance(after["database"], str):  # On Cassandra the mark is a cell, which the look leaves out.
+            changed = set(after["database"].splitlines()) ^ set(before["database"].splitlines())
+            assert changed and all(re.search("_timestamp|last_allocated", line) for line in changed), changed
+    assert all(service["closes_store"] for service in told.report["services"].values())
     assert "2 services rehearsed" in told.page
     for name, service in told.report["services"].items():
         assert not [target for target in told.calls if name in target]

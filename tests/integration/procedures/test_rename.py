@@ -33,6 +33,10 @@ def test_a_rename_needs_a_migrated_service_a_name_and_every_node_and_nobody_migr
         _assert_refused(services, "rename-unclear", "")
         services.load()
         services.migrate()
+        services.set(timelock_accept_old_namespace="", timelock_accept_unproven="checked")
+        services.rest()
+        assert "timelock_accept_old_namespace" in _assert_refused(services, "proof-missing", new, service.name)
+        services.load()
         dropped.stop()
 
         def drop(everything: dict) -> None:

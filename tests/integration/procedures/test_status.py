@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import itertools
 import json
+import os
 import re
 
 import pytest
@@ -64,7 +65,7 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
         Fleet(lab, tmp_path / "migrated", migrated).assert_migrated()
         services.rest()
         before, file = services.look(), tmp_path / "status.json"
-        settings = ("-e", "timelock_fresh=true", "-e", f"timelock_status_file={file}")
+        settings = ("-e", f"timelock_status_file={os.path.relpath(file)}")
 
         check = services.play("status.yml", *settings, "--check")
         after = services.look()
@@ -74,7 +75,7 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
             assert row["STATE"] == "migrated" and row["CONFIGURATION"] == "1 timelock" and row["DO"] == "nothing"
             assert row["STORE"] == f"invalidated {services.store(service)[1]}"
             assert row["LAST RUN"] == "none"
-            assert (row["TIMELOCK"], row["CONSISTENT"]) == ("not checked", "yes")
+            assert (row["TIMELOCK"], row["CONSISTENT"]) == ("not checked", "?")
 
         fresh = services.play("status.yml", *settings)
         assert fresh.ok and fresh.changed == {}, fresh.tail
@@ -92,7 +93,7 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
         _invalidate(services, embedded)
         _switch(services, half, by_hand_too=True)
         before = services.look()
-        alarms = services.play("status.yml")
+        alarms = services.play("status.yml", "-e", "timelock_fresh=false")
         after = services.look()
         assert not alarms.ok and _without_calls(after) == _without_calls(before) and _ours(after) == _ours(before)
         said = f"{embedded.name}: node-on-old-service: {embedded.nodes[0].name} runs with its old configuration"

@@ -86,6 +86,12 @@ async def management_fast_forward(call):
     await call.service.fast_forward(call.namespace, call.primitive_long("currentTimestamp"))
 
 
+async def unlock_in_several_namespaces(call):
+    if call.body() != {}:
+        raise call.mismatch()  # The simulator has no locks.
+    return _json({})
+
+
 async def namespaces(call):
     return _json(call.service.stored_namespaces())
 
@@ -124,6 +130,7 @@ ENDPOINTS = [
     _conjure("/tl/t2/{namespace}", conjure_fresh_timestamps_v2),
     _conjure("/tl/ts1/{namespace}", fresh_timestamp),
     _conjure("/tl/lt/{namespace}", leader_time),
+    _conjure("/tl/multi/ul", unlock_in_several_namespaces),
     _conjure("/tl/management/fastForward", management_fast_forward),
     _conjure("/tl/management/getNamespaces", namespaces),
     _conjure("/tl/management/getServerLifecycleId", lifecycle_id),

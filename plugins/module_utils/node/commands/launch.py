@@ -306,10 +306,12 @@ def _list_settings_lost_on_restart(node: LocalNode, probe: Look) -> list[str]:
     if pid is None or live is None or _MANAGER_COMMAND.search(scripts):
         return []
     variables = live.setting.environment
-    lost = [f"the Java agent in {name}" for name in sorted(variables) if _JAVA_AGENT_OPTION.search(variables[name])]
+    with_agent = [name for name in sorted(variables) if _JAVA_AGENT_OPTION.search(variables[name])]
+    is_added_again = re.search(r"-(?:javaagent|agentlib|agentpath):", scripts)
+    lost = [] if is_added_again else [f"the Java agent in {name}" for name in with_agent]
     if not _is_current_user(node.processes.user(pid)) and not _starts_as_service_user(node, live, scripts):
-        withheld = "".join(f", and {name}" for name in sorted(variables) if _is_variable_unsafe_for_root(name))
-        lost.append(f"the variables and limits that its start command resets when it changes the user{withheld}")
+        withheld = sorted(filter(_is_variable_unsafe_for_root, variables))
+        lost += [f"the variable {name}" for name in withheld if not re.search(rf"\b{re.escape(name)}=", scripts)]
     if not _read_capabilities(os.getpid(), "CapEff") & _CAP_SYS_RESOURCE:
         lost += [
             f"its limit of {saved_environment.LIMIT_NAMES[rlimit]}, which is above what Ansible's user may set"

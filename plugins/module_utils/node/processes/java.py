@@ -27,10 +27,18 @@ They configure all database connection pools, override host name resolution, or 
 is the prefix of several options.
 """
 
+_ATLASDB_KEYS = (
+    "keyValueService", "namespace", "leader", "lock", "timestamp", "timelock", "timelockRuntime", "initializeAsync",
+    "enableNonstandardAndPossiblyErrorProneTopologyAllowDifferentKvsAndTimelockNamespaces", "dataKeyValueService",
+    "transactionKeyValueService",
+)  # fmt: skip
+"""The keys of AtlasDB's blocks that bear on a run. Only the controller knows where in the file those blocks stand."""
+
 # In Dropwizard, `dw.PATH` overrides the file's value at PATH; a service may use another prefix. The excluded blocks are
-# Dropwizard's own, and none contains AtlasDB.
+# Dropwizard's own, and count only with a key of AtlasDB below them.
 _RELEVANT_OPTION = re.compile(
-    r"dw\.(?!(?:server|logging|metrics|admin|health)\b)|.*\b(?:keyValueService|timelockRuntime)\b|"
+    r"dw\.(?!(?:server|logging|metrics|admin|health)(?:[.\[]|\Z))|"
+    + rf"(?:.*\.)?\s*(?:{'|'.join(_ATLASDB_KEYS)})\s*(?:[.\[]|\Z)|"
     + "|".join(re.escape(name) + r"\b" for name in REDIRECTING_OPTIONS),
     re.DOTALL,
 )

@@ -24,7 +24,7 @@ _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
 _OPENED_NOTE = (
     "the store is open, although the last run left it closed. So a node that starts with a file for TimeLock would "
-    "migrate it, and corrupt data. To close it again, rehearse with timelock_rehearse_closes_store=true"
+    "migrate it, and corrupt data. To close it again, rehearse with all nodes down"
 )
 _REMOVE_BACKUP_ADVICE = (
     "The store was restored without its handover record, or the service was rolled back by hand. It can keep running "

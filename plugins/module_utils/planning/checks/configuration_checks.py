@@ -98,6 +98,24 @@ def check_java_options_keep_edits(service: ServiceFacts, action_plan: ActionPlan
     ]
 
 
+def check_new_files_harm_nothing(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse new files that would change another setting, or expose a secret. No reason lifts that.
+
+    A run that brings a service back only says so.
+    """
+    if service.is_restored_by(action_plan) or service.request.starts_only:
+        return []
+    refusals = [
+        node.refusal(Finding.from_data(effect))
+        for node in service.readable_nodes
+        if node.name in action_plan.stop and node.name not in action_plan.left_out
+        for effect in (node.facts.get("planned") or {}).get("side_effects", [])
+    ]
+    if service.can_wait(action_plan) or not service.record.has_unfinished_run:
+        return [*refusals]
+    return [build_note(f"{refusal.found} {refusal.do.rstrip('.')}") for refusal in refusals]
+
+
 def note_harmless_config_keys(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
     """Return notes on suspicious configuration keys that are accepted, as they change neither store nor namespace.
 

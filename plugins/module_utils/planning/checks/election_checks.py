@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 
 from ...findings import ELECTION, PROOF_BASIS, build_note, build_unchecked_note
-from ...gate.election import choose_one_election, judge_election
+from ...gate.election import choose_one_election, judge_election, list_voters_with_hidden_quorum
 from ...gate.second_service import SECOND_SERVICE_CODE
 from ...readings import NOT_READ
 from ...refusal import Refusal
@@ -20,6 +20,7 @@ from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, HELD, Node
 from ..service_state import ServiceState
 from ..timestamp_sources import find_sources_of_removed_nodes
+from .manual_migration import CONFIRM_ADVICE
 from .rejoining import SEE_LEADER_BLOCKS
 
 _ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
@@ -116,11 +117,24 @@ def find_nodes_outside_election(
     return {name: refuse_start_outside_election(name, left_out[name]) for name in held}
 
 
-def check_rollback_has_one_election(service: ServiceFacts, voters: Sequence[Voter]) -> Findings:
-    """Refuse a rollback after which one election would not cover the ``voters``."""
+def check_rollback_has_one_election(
+    service: ServiceFacts, action_plan: ActionPlan, voters: Sequence[Voter]
+) -> Findings:
+    """Refuse a rollback after which one election would not cover the ``voters``, or placeholders hide whether it would.
+
+    Nobody has used their values since the migration, so they may be gone, and a default for one node may apply.
+    """
     if reason := judge_election(voters).split:
         nodes = [node for node in service.readable_nodes if node.name in [voter.name for voter in voters]]
         return [Refusal(_ROLLBACK_CODE, reason, advise_scaling(nodes) or _advise_on_surplus(voters))]
+
+    read = {node.name for node in service.readable_nodes if node.config.get("leader_block")}
+    hidden = list_voters_with_hidden_quorum([voter for voter in voters if voter.name in read])
+    if hidden and service.can_wait(action_plan):
+        found = f"A placeholder in the former leader block of {', '.join(hidden)} hides whether two nodes can lead."
+        do = "Check that each node would get the same leaders, and a quorumSize above half of them."
+        refusal = Refusal(_ROLLBACK_CODE, found, f"{do} Then {CONFIRM_ADVICE}")
+        return _check_autoscalers(service, voters) + service.demand_proof(action_plan, refusal)
     return _check_autoscalers(service, voters) + _note_doubt(voters)
 
 

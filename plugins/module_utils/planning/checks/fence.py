@@ -14,6 +14,8 @@ from ...gate.second_service import check_fenced_service
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
 from ...stores.clients.messages import select_sessions_matching_nodes
+from ...stores.clients.poolers import exclude_unused_poolers
+from ...stores.interface import AT_RESET
 from ...stores.record import FenceOldAndNewLogins, FlatHandoverRecord
 from ...stores.session_names import describe_sessions
 from ..action_plan import RUN_ACTIONS, ActionPlan
@@ -60,7 +62,21 @@ def shuts_out_the_old_login(service: ServiceFacts, course: ActionPlan) -> list:
         return _check_none_is_cut_off(service, look) if course.changes_store and look["new"] else []
     if not course.changes_store:
         return _weakened(look, record.document.get("fence"))
-    return against_shutting_out(service, look) + _announced(service, look)
+    refusals = against_shutting_out(service, look) or _check_new_login_keeps_role(service, course, look)
+    return refusals + _announced(service, look)
+
+
+def _check_new_login_keeps_role(service: ServiceFacts, course: ActionPlan, look: LoginFenceSnapshot) -> list[Refusal]:
+    """Refuse a new login whose sessions would not act as the old role. They might find another timestamp table."""
+    loss = (look["trial"] or {}).get("role_loss")
+    if not loss or not service.can_wait(course):
+        return []
+    if loss == AT_RESET and not exclude_unused_poolers(service.store["view"].get("pooler")):
+        return []
+    when = " once the nodes' pooler has reset a session" if loss == AT_RESET else ""
+    found = f"This release of PostgreSQL does not let the new login {look['new']} act as its default role{when}."
+    do = f"Update PostgreSQL to 12.22, 13.18, 14.15, 15.10, 16.6, 17.2 or later. If you cannot, {_NO_FENCE}."
+    return [Refusal("fence-login", found, do)]
 
 
 def against_shutting_out(service: ServiceFacts, look: LoginFenceSnapshot) -> list:

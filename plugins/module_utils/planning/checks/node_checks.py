@@ -24,6 +24,7 @@ from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..sessions.visibility import list_nodes_seen_with_session, list_nodes_without_session
 from ..start_by_hand import check_start_by_hand
 from ..store_snapshot import is_locked_out
+from .closed_store import may_be_closed_on_request
 from .manual_migration import refuse_nodes_never_seen_running
 from .record_checks import check_no_other_unfinished_run
 from .rejoining import needs_leader_block_by_hand
@@ -226,9 +227,11 @@ def note_ports_in_doubt(service: ServiceFacts, refusals: Sequence[Refusal]) -> l
 
 def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Refuse nodes that are down if no run has ever seen them running, since the run could not prove them stopped."""
+    closes_store = service.request.closes_store or may_be_closed_on_request(service)
+    writes_bound = closes_store and not (service.store.get("guarded") or action_plan.turns)
     if (
         service.requires_healthy_nodes
-        or service.request.rehearsal
+        or (service.request.rehearsal and not writes_bound)
         or not service.all_nodes_readable
         or "sessions" not in service.store
     ):

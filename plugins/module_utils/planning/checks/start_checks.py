@@ -63,8 +63,14 @@ def check_nodes_would_start(service: ServiceFacts, action_plan: ActionPlan) -> F
     if action_plan.todo not in RUN_ACTIONS:
         return []
     is_urgent = service.is_in_between or service.request.rolls_back_without_timelock
+
+    def refuses(obstacle: Finding, node: Node) -> bool:
+        if obstacle.concerns == _OTHER_DATABASE and service.can_wait(action_plan):
+            return True
+        return node.serves and not is_urgent
+
     found = [
-        (obstacle if node.serves and not is_urgent else obstacle.as_note(), node.name)
+        (obstacle if refuses(obstacle, node) else obstacle.as_note(), node.name)
         for node in service.nodes
         if node.name in action_plan.stop and "start_trials" in node.facts
         for obstacle in _list_obstacles(service, node)

@@ -12,7 +12,7 @@ from ...gate.numbers import check_bound_is_highest, covers
 from ...printable import printable
 from ...readings import KnownNumbers
 from ...refusal import Refusal
-from ...stores.interface import BOUND_CHANGE, FROZEN_BOUND, IDLE_SESSIONS, THE_STORE, WAY_BACK
+from ...stores.interface import BOUND_CHANGE, FOREIGN_CODE, FROZEN_BOUND, IDLE_SESSIONS, THE_STORE, UNDURABLE, WAY_BACK
 from ..action_plan import ActionPlan
 from ..closed_store_punches import is_from_waiting_node
 from ..facts import Findings, ServiceFacts
@@ -111,12 +111,13 @@ def check_login_rights(service: ServiceFacts, action_plan: ActionPlan) -> Findin
 def check_run_state_writes_are_durable(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return a refusal if the handover record could be lost while the service's data survives.
 
-    It is only a note if a run is unfinished, and in a rollback: neither can wait for a repair of the keyspace.
+    It is only a note if a run is unfinished, or a rollback is to bring the service up: neither can wait for a repair.
     """
     risk = service.store.get("record_at_risk")
     if not risk or not action_plan.changes_store:
         return []
-    is_urgent = service.record.has_unfinished_run or service.request.procedure.reactivates_bound
+    is_down = service.is_down or service.request.rolls_back_without_timelock
+    is_urgent = service.record.has_unfinished_run or (service.request.procedure.reactivates_bound and is_down)
     refusal = Refusal.from_data({**risk, "code": "kvs-record-at-risk"})
     return [build_note(f"{refusal.found} {refusal.do}", PROOF_BASIS) if is_urgent else refusal]
 
@@ -132,17 +133,21 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
     ends_embedded = procedure.starts_embedded if service.request.puts_back else procedure.ends_embedded
     for finding in list_replication_findings(service.store):
         of_rollback = finding.concerns == WAY_BACK
-        of_bound = finding.concerns in (WAY_BACK, BOUND_CHANGE, FROZEN_BOUND)
+        of_bound = finding.concerns in (WAY_BACK, BOUND_CHANGE, FROZEN_BOUND, UNDURABLE)
         concerned = takes_lock and (not of_bound or procedure.changes_bound)
         deferred = of_rollback and (procedure.starts_embedded or service.record.has_unfinished_run)
         deferred &= not service.request.closes_store
         deferred |= finding.concerns == FROZEN_BOUND and service.record.has_unfinished_run and not ends_embedded
         if concerned and finding.is_refusal and not deferred:
             findings.append(Refusal(finding.code, finding.found, finding.do, predicts_start=finding.predicts_start))
+        elif concerned and finding.concerns == UNDURABLE and service.can_wait(action_plan):
+            findings.append(Refusal(finding.code, finding.found, finding.do))
+        elif concerned and finding.concerns == FOREIGN_CODE and service.can_wait(action_plan):
+            findings += service.demand_proof(action_plan, Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
             before = _ROLLBACK_WARNING if procedure.starts_embedded else ""
             text = printable(f"{before if of_rollback else ''}{finding.found} {finding.do}")
-            concerns = PROOF_BASIS if finding.concerns in (BOUND_CHANGE, IDLE_SESSIONS) else ""
+            concerns = PROOF_BASIS if finding.concerns in (BOUND_CHANGE, UNDURABLE, IDLE_SESSIONS) else ""
             findings.append(Finding("", text, kind=NOTE if finding.is_refusal else finding.kind, concerns=concerns))
     return findings
 

@@ -75,6 +75,9 @@ def find_proven_highest_timestamp(service: ServiceFacts) -> int | None:
 
     It is the backup, if by the gate no namespace was used, and the run that holds the nodes has invalidated the store.
     """
+    if service.store.get("punches", {}).get("unread"):
+        return None  # A client outside the inventory may have written timestamps from TimeLock there.
+
     store, document = service.store_reading, service.record.document
     is_backup_highest = service.is_bound_invalidated and not service.store["code"] and store.highest == store.number
     is_unused = is_backup_highest and list(service.foresee_stop(service.node_names).used) == [EMBEDDED]
@@ -108,7 +111,7 @@ def note_unresponsive_servers(service: ServiceFacts) -> list[Finding]:
         return []
     verb = "does" if len(silent) == 1 else "do"
     errors = "; ".join(f"{url} {error}" for url, error in silent.items())
-    errors += ". A run needs only a majority of the servers. Check these addresses, and that the servers there run"
+    errors += ". A run needs only a majority of the servers. Check these addresses, and that a safe version runs there"
     return [build_note(f"TimeLock: {len(silent)} of {len(listed)} servers {verb} not answer: {errors}", WHOLE_FLEET)]
 
 

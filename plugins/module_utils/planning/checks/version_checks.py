@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of TimeLock's declared version: that it is safe, and that a service's AtlasDB client can work with it.
+"""Checks of TimeLock's version: that it is safe, and that a service's AtlasDB client can work with it.
 
 TimeLock has two numberings. A bare version is a tag of AtlasDB, from which the server was built. Palantir's own
 packages count faster, and only a few of their numbers are known from AtlasDB's release notes.
@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ...client_config.versions import parse_version
-from ...findings import build_note, build_unchecked_note
+from ...findings import build_note
 from ...refusal import Refusal
 from ...server.versions import ISSUES_ONCE, PACKAGED
 from ..action_plan import LEFT_ALONE, NOTHING, ActionPlan
@@ -81,6 +81,31 @@ def check_server_version(version: str) -> list[Refusal]:
     return [Refusal("timelock-too-old", found)] if server.numbers < ISSUES_ONCE else []
 
 
+def check_servers_issue_once(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse a TimeLock that may issue a timestamp twice: neither its servers nor the inventory show a safe version."""
+    maybe_old, version = service.timelock.maybe_old, service.request.server_version
+    if not maybe_old or (version and _is_judged_by_declaration(version)):
+        return []
+    answers = "; ".join(f"{url} {words}" for url, words in maybe_old.items())
+    found = (
+        f"TimeLock before {_format_version(ISSUES_ONCE)} can issue a timestamp twice, and these servers did not accept"
+        f" a request that 0.677.0 knows: {answers}."
+    )
+    do = (
+        f"Upgrade them. If they have {_format_version(ISSUES_ONCE)} or {PACKAGED}{_format_version(_FIRST_SAFE_PACKAGE)}"
+        " or later already, name that version in timelock_server_version."
+    )
+    return service.demand_proof(action_plan, Refusal("timelock-too-old", found, do))
+
+
+def _is_judged_by_declaration(version: str) -> bool:
+    """Return whether a declared ``version`` is safe, or else refused by ``check_server_version``."""
+    if check_server_version(version):
+        return True
+    server = _ServerVersion.from_string(version)
+    return not server.is_packaged or server.numbers >= _FIRST_SAFE_PACKAGE
+
+
 def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return a refusal if TimeLock is too old for the service's AtlasDB client, and a note if it may be."""
     version = service.request.server_version
@@ -96,10 +121,8 @@ def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPla
     ]
     unmet = [(oldest, sure) for oldest, sure in needs if server.numbers < oldest]
     if not unmet:
-        unknown = server.is_packaged and server.numbers < _FIRST_SAFE_PACKAGE
-        race = f"whether TimeLock {version} is built from AtlasDB {_format_version(ISSUES_ONCE)} or later"
-        do = f"Ask its supplier, or upgrade TimeLock to {PACKAGED}{_format_version(_FIRST_SAFE_PACKAGE)} or later"
-        return [build_unchecked_note(f"{race}. Older ones can issue a timestamp twice. {do}")] if unknown else []
+        return []
+
     wanted = f"{PACKAGED if server.is_packaged else ''}{_format_version(max(unmet)[0])}"
     intro = f"The client of {service.name} is AtlasDB {_format_version(client)}"
     if any(sure for _oldest, sure in unmet):

@@ -32,6 +32,7 @@ from .manual_migration import CONFIRM_ADVICE
 IDLE_PUNCH_MIN_VERSION = (0, 158, 6)
 """The first AtlasDB version whose client writes punches even while it is idle (release notes)."""
 
+_JUST_STARTED = "started too recently"
 _DEFAULT_INTERVAL_MS = 60_000
 _MINUTE_MS = 60_000
 _SLACK_MS = 5 * _MINUTE_MS
@@ -100,6 +101,17 @@ def has_served_on_this_store(service: ServiceFacts, node: Node) -> bool:
     return punch["at"] >= started and not _list_without_recent_punch(service, [node])
 
 
+def must_punch(service: ServiceFacts, node: Node) -> bool:
+    """Return whether the run would find a punch of the running ``node``, if that uses the store that was read."""
+    is_readable = not service.store["punches"]["unread"] and "clock" in node.probe
+    return is_readable and _explain_missing_punch(service, node) in (None, _JUST_STARTED)
+
+
+def has_punched_within(service: ServiceFacts, node: Node, seconds: float) -> bool:
+    """Return whether the ``node`` had a recent punch when it was inspected, and one at most that old."""
+    return not _list_without_recent_punch(service, [node], seconds * 1000)
+
+
 def _list_nodes_missing_punches(service: ServiceFacts) -> list[str]:
     """Return the names of the nodes that should have logged a timestamp (a punch) in this store by now, and did not."""
     if service.store["punches"]["unread"]:
@@ -113,7 +125,7 @@ def _list_running_nodes(service: ServiceFacts) -> list[Node]:
     return [node for node in service.readable_nodes if node.running and "clock" in node.probe]
 
 
-def _list_without_recent_punch(service: ServiceFacts, nodes: list[Node]) -> list[Node]:
+def _list_without_recent_punch(service: ServiceFacts, nodes: list[Node], max_age_ms: float = math.inf) -> list[Node]:
     """Return those ``nodes`` of which the store has no recently logged timestamp (punch).
 
     Any clock that may date the punches of a node counts. With a leader block, that is the clock of any such node.
@@ -123,12 +135,13 @@ def _list_without_recent_punch(service: ServiceFacts, nodes: list[Node]) -> list
     age_by_leaders = min((_get_age_of_latest_punch(service, peer) for peer in leaders), default=math.inf)
 
     def has_recent_punch(node: Node) -> bool:
+        allowed = min(_get_max_punch_gap_ms(node), max_age_ms)
         if node.timelock_use.is_possible and snapshot.get("servers"):
-            return bool(_list_recent_timelock_punches(service, node))
+            return bool(_list_recent_timelock_punches(service, allowed))
         ages = [age_by_leaders if node.own_mode == LEADER else _get_age_of_latest_punch(service, node)]
         if node.timelock_use.is_possible:
             ages += [abs(snapshot["now"] - punch["at"]) for punch in snapshot["punches"]]
-        return min(ages) <= _get_max_punch_gap_ms(node)
+        return min(ages) <= allowed
 
     return [node for node in nodes if not has_recent_punch(node)]
 
@@ -139,15 +152,12 @@ def _get_age_of_latest_punch(service: ServiceFacts, node: Node) -> float:
     return abs(_get_node_clock_ms(node) - punch["at"]) if punch else math.inf
 
 
-def _list_recent_timelock_punches(service: ServiceFacts, node: Node) -> list[PunchedTimestamp]:
-    """Return the logged timestamps (punches) that are recent by the clock of any TimeLock server.
-
-    ``node`` must have one of them.
-    """
+def _list_recent_timelock_punches(service: ServiceFacts, max_age_ms: float) -> list[PunchedTimestamp]:
+    """Return the logged timestamps (punches) that are at most that old by the clock of any TimeLock server."""
     snapshot = service.store["punches"]
     clocks = (snapshot.get("servers") or {}).values()
     rows = snapshot.get("of_servers") or []
-    return [punch for punch in rows if any(abs(clock - punch["at"]) <= _get_max_punch_gap_ms(node) for clock in clocks)]
+    return [punch for punch in rows if any(abs(clock - punch["at"]) <= max_age_ms for clock in clocks)]
 
 
 def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
@@ -169,7 +179,7 @@ def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
         return "is not healthy"
     if node.timelock_use.is_possible and service.record.has_unfinished_run and node.probe.get("as_switched"):
         return "was started by an unfinished run, and may not serve yet"
-    return "started too recently" if (node.up_for or 0) * 1000 <= _get_max_punch_gap_ms(node) else None
+    return _JUST_STARTED if (node.up_for or 0) * 1000 <= _get_max_punch_gap_ms(node) else None
 
 
 def _get_punch_interval(node: Node) -> int | None:
@@ -204,7 +214,7 @@ def _was_bound_written_since_start(service: ServiceFacts) -> bool:
     return written >= min(_get_node_clock_ms(node) - (node.up_for or 0) * 1000 for node in embedded)
 
 
-def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+def check_timestamps_rose(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return a refusal if clients on TimeLock get smaller timestamps than the service had before.
 
     A run may have migrated the service from the wrong table, whose bound was too small. That run's record is stored
@@ -224,6 +234,9 @@ def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Fi
         messages += moved
     if messages:
         return [Refusal("timestamps-went-back", " ".join(messages))]
+    if elsewhere and service.can_wait(action_plan) and (why := explain_why_no_write_was_seen(service)):
+        found = f"Run {elsewhere[0]['run_id']} used another timestamp table: {elsewhere[0]['table']}. {why}"
+        return service.demand_proof(action_plan, Refusal("probe-blind", found, _FIND_TABLE_ADVICE))
     do = "Check which table the service uses. If this run reads the wrong one, correct atlasdb_kvs_overrides"
     return [
         build_note(f"run {run['run_id']} used another timestamp table: {run['table']}. {do}", PROOF_BASIS)
@@ -245,7 +258,7 @@ def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTi
         -1:
     ]
     # While TimeLock's clock repeats minutes that the nodes' clock had, the punches of both lie between each other.
-    recent = _list_recent_timelock_punches(service, on_timelock[0]) if on_timelock else []
+    recent = _list_recent_timelock_punches(service, _get_max_punch_gap_ms(on_timelock[0])) if on_timelock else []
     highest = max(recent, key=itemgetter("timestamp"), default=None)
     if highest and highest["timestamp"] <= _get_handover_timestamp(service):
         present.append(min(recent, key=itemgetter("timestamp")))

@@ -188,7 +188,7 @@ def _build_row(service: ServicePlan, now: dict, due: PlaybookCommand | None) -> 
         configuration=count_modes(modes),
         store=f"closed {service.bound}" if service.is_store_closed else now["store"],
         timelock=now["timelock"],
-        consistent=now["agree"].partition(",")[0],
+        consistent=now["agree"],
         up=(", ".join(pods) or now["up"]) + (f" {UNVERIFIED}" if now["unverified"] else ""),
         last_run=_describe_last_run(service, now),
         do=_shorten_do(service, now, due),
@@ -450,7 +450,11 @@ def _agree(service: ServicePlan, codes: list) -> str:
         return NO
     if DIFFERENT in codes:
         return UNKNOWN
-    return YES if embedded or service.fresh_timestamp is not None else f"{YES}, TimeLock {NOT_CHECKED}"
+    # A bound that was made live by hand must be compared with TimeLock too.
+    record = StoredRunHistory(service.record or {})
+    needs_counter = not embedded or (record.outcome and not record.last_run_ended_embedded)
+    is_unread = service.is_punch_unread or (needs_counter and service.fresh_timestamp is None)
+    return UNKNOWN if is_unread else YES
 
 
 def _last_run(record: FlatHandoverRecord, state: str) -> str:

@@ -44,7 +44,6 @@ class TimelockSettings(NamedTuple):
     """What the inventory says about TimeLock."""
 
     servers: Sequence[str]
-    server_version: str | None
     validate_certs: bool
 
 
@@ -52,7 +51,7 @@ def list_unchecked(plan: ServicePlan, timelock: TimelockSettings) -> list[Unchec
     """Return what is not checked of one service. What bears on timestamps comes first."""
     if plan.todo not in RUN_ACTIONS:
         return _of_notes(plan)
-    of_timestamps = [*_of_notes(plan), *_of_clients(plan), *_of_bound(plan), *_of_version(timelock)]
+    of_timestamps = [*_of_notes(plan), *_of_clients(plan), *_of_bound(plan)]
     return [*of_timestamps, *_of_nodes(plan), *_of_store_identity(plan), *_of_timelock_identity(timelock)]
 
 
@@ -132,13 +131,6 @@ def _of_bound(plan: ServicePlan) -> list[Unchecked]:
         return []
     what = "Whether the bound is plausible: the table _punch has no timestamp to compare it with."
     return [Unchecked(what, "A running service writes one each minute.")]
-
-
-def _of_version(timelock: TimelockSettings) -> list[Unchecked]:
-    if timelock.server_version:
-        return []
-    what = "TimeLock's version: one before 0.643.0 can issue a timestamp twice."
-    return [Unchecked(what, "Set timelock_server_version.")]
 
 
 _OF_UNSET_PROBE = {

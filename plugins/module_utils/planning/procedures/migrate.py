@@ -27,6 +27,7 @@ from ..checks import (
     version_checks,
     wall_clock_checks,
 )
+from ..checks.store_in_use import check_store_is_in_use
 from ..facts import ServiceFacts
 from ..nodes import EMBEDDED_MODES, TIMELOCK
 from ..service_state import MISPLACED_BACKUP_CODE
@@ -50,7 +51,11 @@ RECORD_CHECKS = (
 )
 """A rollback and a rename have these two groups of checks too."""
 
-TIMELOCK_CHECKS = (timelock_checks.check_timelock_ready, reach_checks.check_nodes_reach_timelock)
+TIMELOCK_CHECKS = (
+    timelock_checks.check_timelock_ready,
+    version_checks.check_servers_issue_once,
+    reach_checks.check_nodes_reach_timelock,
+)
 
 CHECKS = (
     # The first refusal is the one on the screen, and no change of the inventory helps nodes without a quorum.
@@ -59,6 +64,7 @@ CHECKS = (
     election_checks.check_restore_has_one_election,
     first_start.check_regenerated_configs,
     client_migration.suitable,
+    check_store_is_in_use,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
     store_checks.check_no_timestamp_above_bound,

@@ -7,10 +7,11 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import Finding, build_note, build_unchecked_note
+from ...findings import Finding, build_accepted_risk_note, build_unchecked_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, RENAME, ActionPlan
 from ..checks import record_checks, store_checks, timelock_checks, wall_clock_checks
+from ..checks.store_in_use import check_store_is_in_use
 from ..checks.timestamp_source_checks import refuse_not_on_timelock
 from ..copied_store import may_have_record_of_original
 from ..facts import ServiceFacts
@@ -165,7 +166,7 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
 
 
 def describe_danger_of_namespace(left: str) -> str:
-    """Return the warning on the namespace that a rename has ``left``, for the plan and for the last screen.
+    """Return the warning on the namespace that a rename has ``left``, for the last screen.
 
     TimeLock cannot close a namespace. A client's own check of _punch passes, since it reads the row that the client
     has just written.
@@ -177,16 +178,25 @@ def describe_danger_of_namespace(left: str) -> str:
     )
 
 
-def note_danger_of_old_namespace(service: ServiceFacts, course: ActionPlan) -> list[Finding]:
-    left = former(service)
-    if course.todo != RENAME or not left:
+def check_old_namespace_is_vouched_for(service: ServiceFacts, course: ActionPlan) -> list[Finding]:
+    """Refuse to begin a rename unless the operator vouches that no copy of the old file can start a node."""
+    left, reason = former(service), service.request.accept_old_namespace
+    if not left or not service.can_wait(course):
         return []
-    return [build_note(describe_danger_of_namespace(left))]
+    if reason:
+        return [build_accepted_risk_note(reason, f"no node will start with the old namespace {left}")]
+    found = f"A node that starts with the old namespace {left} after the rename would corrupt the data."
+    do = (
+        "Pause deployments and configuration management until every template, image and spare host has the new"
+        " namespace. Then say so in a sentence in timelock_accept_old_namespace."
+    )
+    return [Refusal("proof-missing", found, do)]
 
 
 CHECKS = (
     *NODE_CHECKS,
     check_no_third_namespace,
+    check_store_is_in_use,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
     store_checks.check_no_timestamp_above_bound,
@@ -194,7 +204,7 @@ CHECKS = (
     *RECORD_CHECKS,
     timestamp_source,
     new_namespace,
-    note_danger_of_old_namespace,
+    check_old_namespace_is_vouched_for,
 )
 
 

@@ -29,6 +29,7 @@ from ..checks import (
     wall_clock_checks,
 )
 from ..checks.first_start import has_served_on_timelock
+from ..checks.store_in_use import check_store_is_in_use
 from ..checks.timelock_checks import find_proven_highest_timestamp
 from ..facts import Findings, ServiceFacts
 from ..namespace_owner import has_left_namespace_before, refuse_namespace_of_another
@@ -115,7 +116,7 @@ def check_one_election(service: ServiceFacts, course: ActionPlan) -> Findings:
     if course.todo != ROLL_BACK or service.is_restored_by(course):
         return []
     voters = election_checks.list_voters_of_rollback(service, {*course.left_out, *_without_former_file(service)})
-    return election_checks.check_rollback_has_one_election(service, voters)
+    return election_checks.check_rollback_has_one_election(service, course, voters)
 
 
 def is_back(service: ServiceFacts) -> bool:
@@ -366,6 +367,7 @@ _NO_FORMER = (
 
 CHECKS = (
     *NODE_CHECKS,
+    check_store_is_in_use,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
     wall_clock_checks.check_nodes_write_to_store,

@@ -108,8 +108,7 @@ def trace_route_to_store(
     pooler = None if all(map(list_db_connections, nodes)) else recorded
     found: StoreSnapshot = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
     if hidden and not pooler:
-        relayed = _is_behind_nat_or_proxy(store, nodes, hidden, query)
-        found.update(_locate_hidden_sessions(store, hidden, probes, query, relayed))
+        found.update(_locate_hidden_sessions(store, nodes, hidden, probes, query))
         answered = {probe["host"] for probe in probes if not probe["failed"]}
         if recorded and not found["shown"] and set(recorded["ports"]) - answered:
             pooler = recorded
@@ -129,14 +128,14 @@ def trace_route_to_store(
 
 def _locate_hidden_sessions(
     store: StoreSnapshot,
+    nodes: Sequence[Node],
     hidden: Sequence[Node],
     probes: Sequence[HostSocketSnapshot],
     query: RouteTracingInputs,
-    relayed: bool,
 ) -> StoreSnapshot:
     """Choose how to observe the sessions of nodes that a pooler or proxy hides from PostgreSQL, and return them."""
-    names = [node.name for node in hidden]
-    if not relayed and _can_rely_on_fence(store, hidden, query):
+    names, relayed = [node.name for node in hidden], _is_behind_nat_or_proxy(store, nodes, hidden, query)
+    if not relayed and _can_rely_on_fence(store, hidden, query) and has_session_of_hidden_node(store, nodes):
         return {**store, **_select_sessions_given_fence(store, store["fence"]["new"] or "", query), "shown": names}
     closed = None
     try:
@@ -275,15 +274,26 @@ def find_nodes_not_seen_in_sessions(
     return [node for node in nodes if not has_matching_session(node)]
 
 
+def get_seconds_between_readings(node: Node, store: StoreSnapshot) -> float:
+    """Return how long after the inspection of the ``node`` the ``store`` was read."""
+    at_node, at_store = node.facts.get("taken"), store.get("server", {}).get("taken")
+    if at_node and at_store and at_node["boot_id"] == at_store["boot_id"]:
+        return at_store["boot"] - at_node["boot"]
+    return _DEFAULT_AGE_SECONDS
+
+
 def may_session_postdate_snapshot(session: StoreSession, node: Node, store: StoreSnapshot) -> bool:
     """Return whether ``session`` may have begun after ``node`` was inspected: a pool opens connections at any time."""
-    at_node, at_store = node.facts.get("taken"), store.get("server", {}).get("taken")
-    age = (
-        at_store["boot"] - at_node["boot"]
-        if at_node and at_store and at_node["boot_id"] == at_store["boot_id"]
-        else _DEFAULT_AGE_SECONDS
-    )
-    return (session.get("seconds") or 0.0) < age
+    return (session.get("seconds") or 0.0) < get_seconds_between_readings(node, store)
+
+
+def has_session_of_hidden_node(store: StoreSnapshot, nodes: Sequence[Node]) -> bool:
+    """Return whether the database has a session with the nodes' login that is none of their own connections.
+
+    A pooler or proxy that brings a node to this database has one.
+    """
+    logins, ends = {name["user"] for name in store["view"]["names"]}, get_local_endpoints(*nodes)
+    return any(one["user"] in logins and get_endpoint(one) not in ends for one in store["sessions"] if "at" not in one)
 
 
 def get_application_name(node: Node) -> str:
@@ -368,13 +378,12 @@ def _can_rely_on_fence(store: StoreSnapshot, hidden: Sequence[Node], query: Rout
     """Return whether the run will fence out the old database login, and each node has tested its new login.
 
     The fence's own checks refuse unless that login arrives in this database as itself. Then the old one does so too,
-    and is shut out behind the pooler as anywhere. No pod can try a login: there the old one must have a session.
+    and is shut out behind the pooler as anywhere. No pod can try a login. A trial shows where a new connection leads,
+    and says nothing about those that a node has.
     """
     login_tests = [node.facts.get("login_tried") for node in hidden if not node.workload]
-    wanted = will_fence_old_login(store, query.procedure)
-    if wanted and len(login_tests) < len(hidden):
-        wanted = any(session["user"] == store["fence"]["old"] for session in store["sessions"])
-    return wanted and all(test and (test.get("sessions") or test.get("denied")) for test in login_tests)
+    are_tested = all(test and (test.get("sessions") or test.get("denied")) for test in login_tests)
+    return are_tested and will_fence_old_login(store, query.procedure)
 
 
 def _find_pooler_hosts(

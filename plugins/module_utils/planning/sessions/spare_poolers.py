@@ -128,6 +128,7 @@ class UnusedPoolerClientScanner:
         self._unasked += [probe["host"] for probe in unseen]
         unasked: View = {"unasked": sorted(set(self._unasked))} if self._unasked else {}
         store: StoreSnapshot = {**self._store, "view": {**self._store["view"], **unasked}}
+        store["unread_poolers"] = [probe["host"] for probe in self._probes if probe["failed"]]
         return self._add_pooler_clients(store) if self._consoles or self._ports else store
 
     def _load_from_saved_plan(self) -> None:
@@ -279,6 +280,16 @@ def _find_console_address(probe: HostSocketSnapshot, ports: Sequence[int]) -> st
         if port in ports and (is_here or not is_loopback(address)):
             return joined(host, port)
     return None
+
+
+def check_listed_poolers_were_read(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+    """Refuse a run that cannot read a pooler's host of the inventory. A forgotten client may be idle behind it."""
+    unread = service.store.get("unread_poolers")
+    if not unread or not action_plan.stop:
+        return []
+    found = f"The run could not check {abbreviate_names(unread)} ({POOLER_GROUP}) for clients of {service.name}."
+    do = f"Make it reachable for Ansible. If it is gone, take it out of the group {POOLER_GROUP}."
+    return service.demand_proof(action_plan, Refusal("proof-missing", found, do))
 
 
 def note_checks_of_unused_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:

@@ -25,7 +25,7 @@ from ..grouping import group_by_key
 from ..nodes import Node
 from ..plan_file import SavedPlan, get_saved_service_plan
 from ..service_plan import NodeVisibility, ServicePlan, StoreClientAddresses
-from ..store_snapshot import StoreSnapshots, is_login_fence_requested, list_replication_findings
+from ..store_snapshot import StoreSnapshots, is_login_fence_requested, list_replication_findings, will_fence_old_login
 from . import spare_poolers
 from .foreign_sessions import (
     check_node_sessions_not_ignored,
@@ -163,9 +163,29 @@ def check_sessions_visible(service: ServiceFacts, action_plan: ActionPlan) -> Fi
     found = [
         *hard,
         *map(service.request.refuse_unless_accepted, unprovable),
+        *([] if unprovable else _check_other_hosts_are_seen(service, action_plan)),
+        *([] if unprovable else spare_poolers.check_listed_poolers_were_read(service, action_plan)),
         *_refuse_unknown_clients(service, action_plan),
     ]
     return [*found, *(finding for check in notes for finding in check(service, action_plan))]
+
+
+def _check_other_hosts_are_seen(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse a run that sees only the nodes' own connections, unless a fence locks out every other client.
+
+    Cassandra lists no Thrift clients, so only the sockets on its own hosts show a client elsewhere.
+    """
+    procedure = service.request.procedure
+    has_fence = will_fence_old_login(service.store, procedure) or (
+        procedure.leaves_namespace and service.record.document.get("fence")
+    )
+    if service.store["view"]["kind"] != NODES or has_fence or not action_plan.stop:
+        return []
+    if service.request.rolls_back_without_timelock:
+        return []  # The service is down, and with timelock_lost the operator vouches for its other clients.
+    found = f"The run cannot see whether a client of {service.name} is connected to Cassandra from another host."
+    do = f"{_CASSANDRA_GROUP_ADVICE} {_OR_USE_FENCE_HINT if procedure.may_fence_old_login else _OR_ACCEPT_HINT}"
+    return service.demand_proof(action_plan, Refusal("proof-missing", found, do))
 
 
 def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
@@ -290,7 +310,7 @@ def _refuse_pods_without_session(service: ServiceFacts, names: str, kind: str) -
     found = f"Nothing proves that {names} disconnects: Cassandra lists no clients, and pod sockets are hidden."
     may_fence = service.request.procedure.may_fence_old_login
     return Refusal(
-        "proof-missing", found, f"{_CASSANDRA_GROUP_ADVICE} {_OR_FENCE_PODS_HINT if may_fence else _OR_ACCEPT_HINT}"
+        "proof-missing", found, f"{_CASSANDRA_GROUP_ADVICE} {_OR_USE_FENCE_HINT if may_fence else _OR_ACCEPT_HINT}"
     )
 
 
@@ -502,7 +522,7 @@ _HIDDEN_PODS_ADVICE = {
     "(atlasdb_kvs_new_login), and take Cassandra's hosts out of cassandra_nodes.",
 }
 _CASSANDRA_GROUP_ADVICE = "Put Cassandra's hosts into the group cassandra_nodes."
-_OR_FENCE_PODS_HINT = "Or use a fence (atlasdb_kvs_new_login)."
+_OR_USE_FENCE_HINT = "Or use a fence (atlasdb_kvs_new_login)."
 _OR_ACCEPT_HINT = f"If you cannot, {_ACCEPT_UNPROVEN_HINT}"
 _SAME_ROUTE_ADVICE = (
     "Correct hosts, port and database in atlasdb_kvs_overrides, or leave them out: then the collection connects as the"

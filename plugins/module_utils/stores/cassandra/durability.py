@@ -13,7 +13,7 @@ import time
 from datetime import datetime, timedelta
 
 from ...findings import NOTE, Finding
-from ..interface import ANY_RUN, BOUND_CHANGE, FROZEN_BOUND, REJECTED
+from ..interface import ANY_RUN, BOUND_CHANGE, FROZEN_BOUND, REJECTED, UNDURABLE
 from .cluster import default_ttl, skips_commit_log
 from .connection import CassandraConnection
 from .row import BACKUP, LIVE, RECORD_KEYSPACE, TABLE, Cell
@@ -55,7 +55,7 @@ def _check_table(connection: CassandraConnection, keyspace: str, table: str, con
     if skips_commit_log(connection, keyspace):
         found = f"The keyspace {keyspace} has durable_writes off, so a power failure may undo the run's writes."
         do = f'As a database administrator, run: ALTER KEYSPACE "{keyspace}" WITH durable_writes = true.'
-        findings.append(Finding(REJECTED, found, do, NOTE, concerns))
+        findings.append(Finding(REJECTED, found, do, NOTE, UNDURABLE))
     return findings
 
 

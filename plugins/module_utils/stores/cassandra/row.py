@@ -166,6 +166,11 @@ def invalidating(keyspace: str, cells: Cells) -> str:
     return batch(keyspace, [(LIVE, cells.live, INVALID), (BACKUP, cells.backup, cells.live)])
 
 
+def invalidating_at(keyspace: str, cells: Cells, number: int) -> str:
+    """The batch that leaves the store invalidated with ``number`` as its backup, whatever it has now."""
+    return batch(keyspace, [(LIVE, cells.live, INVALID), (BACKUP, cells.backup, encode(number))])
+
+
 def outdating(keyspace: str, live: Cell) -> str:
     """The plain write that completes an applied invalidation which the cell ``live`` has ignored for its write time.
 

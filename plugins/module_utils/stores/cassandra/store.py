@@ -11,7 +11,7 @@ import time
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState, another_number, is_restored
 from ...findings import Finding
-from ...gate.bound_rules import next_bound, require_openable, require_restorable, require_usable
+from ...gate.bound_rules import next_bound, require_openable, require_restorable, require_unchanged, require_usable
 from ...gate.epochs import require_guard
 from ...identity import Identity
 from ...proofs import Guard
@@ -171,6 +171,17 @@ class CassandraStore(Store):
             return None if state.state == INVALIDATED else cassandra_row.invalidating(self._keyspace, cells)
 
         return self._effect(guard, decide, invalidates=True)
+
+    def invalidate_higher(self, expected: StoreState, guard: Guard | None) -> Change:
+        wanted = next_bound(expected, 0, self._record.read())
+
+        def decide(state: StoreState, cells: Cells) -> str | None:
+            if state.state == INVALIDATED and state.backup == wanted:
+                return None
+            require_unchanged(state, expected)
+            return cassandra_row.invalidating_at(self._keyspace, cells, wanted)
+
+        return self._effect(guard, decide)
 
     def repair(self, expected_bound: int, guard: Guard | None) -> Change:
         def decide(state: StoreState, cells: Cells) -> str | None:

@@ -318,6 +318,13 @@ class PostgresConnection:
             "requires a valid client certificate", "does not have CONNECT privilege", "no password supplied",
             "no such user", "no such database",
         )  # fmt: skip
+        if "server requested a cleartext password" in said:
+            found = f"{self.where} asked for the password of {self.user} in clear, and its certificate is not verified."
+            do = "Set ca_path in atlasdb_kvs_overrides to the server's CA, or let the server ask for scram-sha-256."
+            return Refusal("kvs-denied", f"{found} The run has not sent it.", do)
+        if "channel binding" in said:
+            found = f"The service requires channel binding, so the run has sent no password to {self.where}: {reason}."
+            return Refusal("kvs-denied", found, "Check that this address leads to the service's own database server.")
         if any(denial in said for denial in denials):
             found = f"{self.where} rejected the login {self.user}: {reason}."
             concerns = WRONG_PASSWORD if _WRONG_PASSWORD.search(said) else ""

@@ -10,10 +10,24 @@ use new tables too, since the service may go back to it.
 
 from __future__ import annotations
 
+from ..interface import ALWAYS, AT_RESET
 from .driver import Cursor
 from .roles import Catalog, CatalogRole, CatalogSchema, CatalogTable, SqlRemedy
 
 _DATA_PRIVILEGES = ("SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE")
+
+
+def read_role_loss(cursor: Cursor) -> str | None:
+    """See Store.role_loss. The ``cursor`` is the new login's.
+
+    Before November 2024, PostgreSQL dropped the role at DISCARD ALL. The first releases of that month ignore it.
+    """
+    catalog = Catalog(cursor)
+    wanted = catalog.find_acting_role(catalog.own_login().name)
+    if catalog.own_role() != wanted:
+        return ALWAYS
+    cursor.execute("SET LOCAL SESSION AUTHORIZATION DEFAULT")  # DISCARD ALL begins with that.
+    return None if catalog.own_role() == wanted else AT_RESET
 
 
 def list_missing_use(

@@ -99,7 +99,14 @@ def build_connection_parameters(kvs: Kvs) -> dict[str, str | int]:
         "connect_timeout": CONNECT_TIMEOUT_SECONDS,
         # With a Kerberos ticket in the environment libpq would encrypt by GSSAPI, and verify no certificate.
         "gssencmode": "disable",
+        **({"channel_binding": "require"} if kvs.get("channel_binding") else {}),
+        **({"require_auth": "!password"} if _is_administrator(kvs) and not verifying else {}),
     }
+
+
+def _is_administrator(kvs: Kvs) -> bool:
+    """Return whether the login may be another than the service's, and so needs more care than the service takes."""
+    return bool(kvs.get("is_administrator")) or kvs["user"] != (kvs.get("service_user") or kvs["user"])
 
 
 def _require_readable_file(kvs: Kvs, option: Literal["ca_path", "client_cert", "client_key"]) -> str:

@@ -18,7 +18,7 @@ from ..session_names import (
 from .connection import as_itself
 from .driver import Cursor
 from .parameters import APPLICATION_NAME
-from .withheld import query_rows_if_allowed
+from .withheld import query_rows_if_allowed, query_value_if_allowed
 
 _IS_PARALLEL_WORKER = """
 backend_type = 'parallel worker' OR backend_type = 'background worker' AND EXISTS (
@@ -26,6 +26,12 @@ backend_type = 'parallel worker' OR backend_type = 'background worker' AND EXIST
     AND (leader.datid, leader.usesysid, leader.application_name) = (a.datid, a.usesysid, a.application_name)
 )"""
 """Version 10 has one type for all workers. That of a parallel query has the login and the name of its client."""
+
+_WRITABLE_FOR_SQL = (
+    "SELECT extract(epoch FROM clock_timestamp()"
+    " - greatest(pg_postmaster_start_time(), pg_last_xact_replay_timestamp() + interval '2 s'))::float8"
+)
+"""The seconds since the server started, or replayed another server's last commit. The margin allows for clocks."""
 
 
 def read_endpoints_and_table_locks(
@@ -49,7 +55,11 @@ def read_endpoints_and_table_locks(
     # A pooler greets its client with a process number of its own invention. A proxy passes the server's on.
     unpooled = (entries if pid == info.backend_pid else []) + ([_format_endpoint(address, port)] if address else [])
     server = ServerEndpointsAndLocks(
-        address=address, entries=entries, straight=unpooled, locks=_list_lock_holders(cursor, table)
+        address=address,
+        entries=entries,
+        straight=unpooled,
+        locks=_list_lock_holders(cursor, table),
+        writable_for=query_value_if_allowed(cursor, _WRITABLE_FOR_SQL),
     )
     return {"complete": True, "own": [], "addresses": [], "ports": [], "server": server}
 

@@ -10,7 +10,7 @@ import time
 
 from ...bound import ACTIVE, INVALIDATED, StoreState, another_number, is_restored
 from ...findings import Finding
-from ...gate.bound_rules import next_bound, require_openable, require_restorable, require_usable
+from ...gate.bound_rules import next_bound, require_openable, require_restorable, require_unchanged, require_usable
 from ...gate.epochs import require_guard
 from ...identity import Identity
 from ...proofs import Guard
@@ -49,7 +49,7 @@ from . import (
     withheld as postgres_withheld,
 )
 from .connection import ConnectionLost, LacksPrivilege, PostgresConnection
-from .new_login import list_missing_use
+from .new_login import list_missing_use, read_role_loss
 from .parameters import parse_kvs_hosts
 from .run_rights import list_missing_rights
 from .start_needs import check_rights_for_start
@@ -224,6 +224,33 @@ class PostgresStore(Store):
 
         return self._effect(guard, decide, lambda state: state.state == INVALIDATED and state.backup == expected_bound)
 
+    def invalidate_higher(self, expected: StoreState, guard: Guard | None) -> Change:
+        wanted = None
+
+        def decide(cursor, place, state: StoreState) -> bool:
+            nonlocal wanted
+            require_unchanged(state, expected)
+            wanted = next_bound(state, 0, postgres_record.read(cursor, self._record_key(place)))
+            if state.guarded:
+                postgres_mirror.remove(cursor, place, self._table)
+            # Triggers and subscribers know the column by its live name. No other session sees it so before the commit.
+            self._write_live(cursor, place, state, wanted)
+            with usual_search_path(cursor):
+                postgres_table.invalidate(cursor, place, self._table, state.guarded)
+            return True
+
+        return self._effect(guard, decide, lambda state: state.state == INVALIDATED and state.backup == wanted)
+
+    def _write_live(self, cursor, place: Place, state: StoreState, number: int) -> None:
+        if state.state == INVALIDATED:
+            with usual_search_path(cursor):
+                postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
+        postgres_publications.ensure_replica_identity(cursor, place.oid)
+        writer = choose_writer(cursor, place.schema, self._table)
+        write = postgres_table.build_write(place, self._table, number, state.empty_table)
+        with usual_search_path(cursor):
+            cursor.execute(writer.confine(cursor, write))
+
     def restore(self, at_least: int, guard: Guard | None, raise_only: bool = False, guarded: bool = False) -> Change:
         wanted = at_least
 
@@ -234,14 +261,7 @@ class PostgresStore(Store):
                 wanted = state.bound
                 return False
             wanted = next_bound(state, at_least, postgres_record.read(cursor, self._record_key(place)))
-            if state.state == INVALIDATED:
-                with usual_search_path(cursor):
-                    postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
-            postgres_publications.ensure_replica_identity(cursor, place.oid)
-            writer = choose_writer(cursor, place.schema, self._table)
-            write = postgres_table.build_write(place, self._table, wanted, state.empty_table)
-            with usual_search_path(cursor):
-                cursor.execute(writer.confine(cursor, write))
+            self._write_live(cursor, place, state, wanted)
             if guarded and not state.guarded:
                 with usual_search_path(cursor):
                     postgres_table.guard(cursor, place, self._table)
@@ -327,6 +347,9 @@ class PostgresStore(Store):
 
     def login(self, login: str) -> LoginState | None:
         return self._connection.read(lambda cursor: postgres_login.state(cursor, login))
+
+    def role_loss(self) -> str | None:
+        return self._connection.read(read_role_loss)
 
     def missing_use(self, old: str, looker: str) -> list:
         def look(cursor, place: Place) -> list:

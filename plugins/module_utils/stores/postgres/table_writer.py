@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from ...findings import NOTE, Finding
 from ...refusal import Refusal
-from ..interface import ANY_RUN, BOUND_CHANGE, REJECTED
+from ..interface import ANY_RUN, BOUND_CHANGE, FOREIGN_CODE, REJECTED
 from .attached_code import find_code_on_writes
 from .driver import Cursor, sql
 from .roles import Catalog, CatalogRole, SqlRemedy
@@ -104,7 +104,8 @@ def check_writer(cursor: Cursor, schema: str | None, table: str) -> list[Finding
         found += f" The run makes the write as the role {writer.role}, and not as its own login."
         return [Finding("", found, "No action is needed.", NOTE, ANY_RUN)]
     found += f" Another role can change that code, and it runs as the login {cursor.connection.info.user}."
-    return [Finding("", found, "Before the run, read that code, or connect as the table's owner.", NOTE, ANY_RUN)]
+    do = "Connect as the table's owner. Or read that code, and say so in a sentence in timelock_accept_unproven."
+    return [Finding("proof-missing", found, do, NOTE, FOREIGN_CODE)]
 
 
 def _choose_role(catalog: Catalog, lesser_roles: list[int], schema: str | None, table: str) -> tuple[CatalogRole, bool]:

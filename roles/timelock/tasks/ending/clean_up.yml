@@ -4,7 +4,7 @@
 ---
 - name: Run timelock_cleanup_tasks
   ansible.builtin.include_tasks:
-    file: "{{ timelock_cleanup_tasks }}"
+    file: "{{ ['.' | realpath, timelock_cleanup_tasks | expanduser] | path_join }}"
     apply:
       delegate_to: localhost
       run_once: true

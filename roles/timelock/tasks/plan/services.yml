@@ -20,7 +20,7 @@
     repair: "{{ false if timelock_is_rolling_back else 'timelock_repair' | atlasdb.timelock.typed }}"
     repair_action: "{{ timelock_asked_repair or omit }}"
     rehearsal: "{{ timelock_rehearsal or omit }}"
-    closes_store: "{{ timelock_rehearsal is truthy and 'timelock_rehearse_closes_store' | atlasdb.timelock.typed }}"
+    closes_store: "{{ timelock_rehearsal == 'whole' and 'timelock_rehearse_closes_store' | atlasdb.timelock.typed }}"
     fresh_timestamps: "{{ timelock_plan_takes_timestamps | default(timelock_by_record or not timelock_rehearsal) }}"
     server_version: "{{ timelock_server_version | string or omit }}"
     direction: >-

@@ -165,6 +165,31 @@ class Contract:
         assert store.open_up(None).after == StoreState(ACTIVE, bound=W)
         assert not store.open_up(None).changed
 
+    @pytest.mark.parametrize("was", ["invalidated", "live", "closed"])
+    def test_a_restored_store_is_invalidated_above_its_record_and_is_at_no_moment_made_live(self, place, opened, was):
+        store, watcher = opened(place.kvs), opened(place.kvs)
+        guard = Guard("one", take(store, "one").epoch)
+        if was == "invalidated":
+            store.invalidate(V, guard)
+        if was == "closed":
+            store.restore(V + 1, guard, raise_only=True, guarded=True)
+        store.note(guard, {"numbers": {"bound": str(W)}}, False)
+        before = store.read()
+
+        def watch():
+            return [watcher.read() for _turn in range(5)]
+
+        change, seen = at_once([lambda: store.invalidate_higher(before, guard), watch])
+        assert (change.changed, change.after.state, change.after.backup) == (True, "invalidated", W + 1)
+        assert {state.bound for state in seen} <= {None, before.bound} and store.read() == change.after
+
+    def test_a_restored_store_that_has_changed_since_it_was_read_is_not_invalidated(self, place, opened):
+        store = opened(place.kvs)
+        before = store.read()
+        store.restore(W, None)
+        assert refused(store.invalidate_higher, before, None).code == "bound-moved"
+        assert store.read().bound == W
+
     def test_a_bound_without_headroom_is_not_restored(self, place, opened):
         store = opened(place.kvs)
         store.invalidate(V, None)

@@ -68,6 +68,7 @@ STEPS = steps.list_procedure_steps("migrate")
 REVERSE_STEPS = steps.list_procedure_steps("reverse")
 """Those of the way back."""
 
+MAY_RENAME = {"timelock_accept_old_namespace": "the lab has no copy of an old file"}
 RENAME_STEPS = steps.list_procedure_steps("rename")
 """Those of a rename."""
 
@@ -297,7 +298,9 @@ class Fleet:
             with tempfile.TemporaryDirectory() as folder:
                 for name, content in before[node].items():
                     Path(folder, name).write_bytes(content)
-                subprocess.run(["git", "apply"], cwd=folder, input=patch.read_bytes(), check=True)
+                printed = re.search(r"^# .*: (git apply.*) PATCH$", patch.read_text(), re.MULTILINE)
+                command = printed[1] if printed else "git apply"
+                subprocess.run(command.split(), cwd=folder, input=patch.read_bytes(), check=True)
                 assert {path.name: path.read_bytes() for path in Path(folder).iterdir()} == now[node]
 
     def write(self, change: Callable[[dict], object] = lambda everything: None) -> None:
@@ -308,7 +311,7 @@ class Fleet:
         everything["vars"]["timelock_kvs_known_clients"] = self._others()
         # The lab's nodes take a timestamp every few seconds.
         everything["vars"]["timelock_idle_seconds"] = 1
-        everything["vars"].update(NO_WAITS, atlasdb_start_timeout=120)
+        everything["vars"].update(NO_WAITS | MAY_RENAME, atlasdb_start_timeout=120)
         change(everything)
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
 
@@ -517,7 +520,7 @@ class Fleet:
     def _namespaced_calls(self) -> list[str]:
         """What TimeLock was asked that creates a namespace, or consumes what is in it."""
         targets = [call["target"] for call in self.lab.timelock.requests()]
-        return [target for target in targets if not re.match(r"/(leader/|tl/management/getNamespaces)", target)]
+        return [one for one in targets if not re.match(r"/(leader/|tl/management/getNamespaces|tl/multi/ul)", one)]
 
     def _databases(self) -> str:
         """Everything in all databases, roles included."""

@@ -12,7 +12,7 @@ from pathlib import Path
 import yaml
 
 from lab.hosts.lab import HostLab
-from support.fleets.fleet import NO_WAITS, Fleet
+from support.fleets.fleet import MAY_RENAME, NO_WAITS, Fleet
 from support.machine import hosts_here
 
 
@@ -21,7 +21,7 @@ class HostFleet(Fleet):
 
     def write(self, change: Callable[[dict], object] = lambda everything: None) -> None:
         everything = self.lab.inventory(self.services)
-        everything["vars"].update(NO_WAITS)
+        everything["vars"].update(NO_WAITS | MAY_RENAME)
         change(everything)
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
 

@@ -5,7 +5,9 @@
 from __future__ import annotations
 
 import pytest
+import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import parse_config_override_options
 
 STORE = "dw.atlasdb.keyValueService."
 @pytest.mark.parametrize(
@@ -101,3 +103,24 @@ def test_the_runtime_block_counts_where_it_is_in_the_same_file(postgres):
     given = read_config(postgres + runtime, java_options=options, overrides={"password": "x"})
     assert (given.problems, given.kvs["password"]) == ([], "x")
     assert not read_config(postgres + runtime, java_options=["dw.runtime.atlasdb.sweep.enabled"]).problems
+
+
+@pytest.mark.parametrize(
+    ("option", "path"),
+    [
+        ("dw.metrics-store.atlasdb.leader.localServer", ["metrics-store", "atlasdb"]),
+        ("dw.admin-db.leader.localServer", ["admin-db"]),
+        ("dw.admin.db.leader.localServer", ["admin", "db"]),
+        ("app.atlasdb.namespace", ["atlasdb"]),
+        ("app.atlasdb.timelock.client", ["atlasdb"]),
+        ("my.app.leader.quorumSize", []),
+    ],
+)
+def test_an_option_is_seen_wherever_dropwizard_would_apply_it_to_atlasdbs_block(postgres, option, path):
+    document = yaml.safe_load(postgres)["atlasdb"]
+    for key in reversed(path):
+        document = {key: document}
+    seen = parse_config_override_options(f"java -D{option}=x -Ddw.server.port=1 -Dlog.timestamps=true -jar a.jar")
+    assert seen == [option]
+    (problem,) = read_config(yaml.safe_dump(document), java_options=seen).problems
+    assert option in problem.found

@@ -57,7 +57,9 @@ def apply(text, patch, program=GIT):
 
 
 def results(old, patch):
-    return [apply(old, patch, program) for program in (GIT, PATCH)]
+    """What git, called as the patch says, and the program patch make of the file."""
+    git = (*GIT, "--unidiff-zero") if "git apply --unidiff-zero PATCH" in patch else GIT
+    return [apply(old, patch, program) for program in (git, PATCH)]
 
 
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)
@@ -122,6 +124,13 @@ NEIGHBOURS = (
     "host: hunter7d6c5b4a3928.tunnel.test\n",
     "service: hunterX9f2Qz\n",
     "feed: https://feeds.test/v1?sig=hunter9f8e7d6c\n",
+    "smtp: ${SMTP_PASSWORD:-hunter2024!}\n",
+    "name: ${NAME:-hunter2024!}\n",
+    "roleId: hunter7d-6c5b-4a39-2817-16aabb001122\n",
+    "url: https://weather.test/v2?appid=hunter\n",
+    "# curl -u admin:hunter localhost\n",
+    "# The password is hunter\n",
+    "flavour: hunter\n",
 )
 
 
@@ -133,6 +142,16 @@ def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_pa
     for texts in ((old, new), (new, old), as_json):
         shown = diff("install", *map(parse, texts))
         assert "hunter" not in shown + patch_of(tmp_path, *texts) and "gatherer" not in shown
+    assert results(old, patch_of(tmp_path, old, new)) == [new, new]
+
+
+def test_a_token_among_the_drivers_parameters_is_in_no_diff_and_no_patch(tmp_path):
+    store = "  keyValueService:\n    connection:\n      dbLogin: orders\n"
+    store += "      connectionParameters:\n        ticket: hunter\n"
+    old = f"atlasdb:\n{store}{LEADER}  initializeAsync: false\n"
+    new = old.replace(LEADER, "")
+    shown = diff("install", parse(old), parse(new))
+    assert "hunter" not in shown + patch_of(tmp_path, old, new) and "dbLogin: orders" in shown
 
 
 @pytest.mark.parametrize(
@@ -201,7 +220,7 @@ def test_a_block_that_returns_below_comments_gets_as_much_context_after_it_as_th
 
 
 def test_a_file_of_one_line_gets_its_addition(tmp_path):
-    old = "motto: gatherer\n"
+    old = "port: 8080\n"
     assert results(old, patch_of(tmp_path, old, old + RUNTIME)) == [old + RUNTIME] * 2
 
 
@@ -263,9 +282,10 @@ def test_git_gives_the_right_file_or_fails_whatever_the_copy_and_however_often(t
         return
     patch = patch_of(tmp_path_factory.mktemp("patch"), old, new)
     assert "hunter" not in patch
+    has_context = "--unidiff-zero" not in patch
     for change in re.findall(r"(?m)(?:^[-+](?![-+]{2} ).*\n)+", patch.replace(MASK, "hunter22")):
         removed, added = ({line[1:] for line in change.splitlines() if line[0] == sign} for sign in "-+")
-        assert not removed & added
+        assert not (removed & added and has_context)
     filled_in = patch.replace(MASK, "hunter22")
     assert results(old, filled_in) == [new, new]
 

@@ -14,7 +14,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.live_bound i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.locking import begin
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.recording import require_transition
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.second_service import may_nodes_serve
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.second_service import (
+    may_nodes_serve,
+    require_no_hidden_service,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.starts import find_outside_election
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import (
     SESSIONS_NOT_READ,
@@ -209,7 +213,6 @@ SWITCH = {"proofs": stops(), "timelock_proof": fresh("new", BOUND + 1), "session
         ({"bounds": [BoundReading(BOUND - 1_000_000, NOW)]}, "proof-missing"),
         ({"proofs": [*stops()[:-1], proof("sessions", taken=EARLIER)]}, "proof-missing"),
         ({"proofs": [*stops()[:-1], proof("kvs_sockets", "n1")]}, "proof-missing"),
-        ({"proofs": [*stops()[:-1], *(proof("kvs_sockets", name) for name in NODES)], "sessions": IN_PART}, None),
         ({"sessions": SOMEBODY}, "kvs-session-open"),
         ({"timelock_proof": None}, "proof-missing"),
         ({"timelock_proof": fresh("new", BOUND)}, "timelock-behind"),
@@ -336,12 +339,46 @@ def test_a_service_leaves_a_foreign_block_behind_only_once_nobody_is_seen_to_hav
     assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides, MOVED), of_own_task) == code
 
 
+def only_sockets(names=NODES):
+    return [*stops(names)[:-1], *(proof("kvs_sockets", name) for name in names)]
+
+
+@pytest.mark.parametrize(("state", "code"), [(ACTIVE, "proof-missing"), (INVALIDATED, None)])
+def test_the_nodes_own_sockets_let_a_node_start_on_timelock_only_after_the_invalidation(state, code):
+    reading = store(state, entry(each(EMBEDDED), bound=BOUND))
+    seen = {**SWITCH, "proofs": only_sockets(), "sessions": IN_PART}
+    assert refusal_of(write, reading, Start(NEW, ["n1"], may_change=True), **seen) == code
+
+
+@pytest.mark.parametrize(
+    ("is_fenced", "reason", "code"), [(False, None, "proof-missing"), (True, None, None), (False, "looked", None)]
+)
+def test_the_nodes_own_sockets_allow_an_invalidation_only_behind_a_fence_or_with_a_reason(is_fenced, reason, code):
+    reading = store(ACTIVE, entry(each(HELD)))._replace(is_fenced=is_fenced)
+    proofs = given(fresh("new", BOUND + 1), NODES)._replace(offline=only_sockets(), accept_unproven=reason)
+    assert refusal_of(bound_rules.require_handover_of_bound, reading, proofs) == code
+
+
 @pytest.mark.parametrize(("names", "code"), [(NODES, None), (NODES[:2], None), (NODES[:1], "proof-missing")])
 def test_the_sockets_of_some_nodes_prove_nothing_if_the_others_could_elect_a_leader(names, code):
-    sides = entry(dict.fromkeys(names, HELD), voters={name: read()[name].voter for name in names})
-    sockets = [*stops(names)[:-1], *(proof("kvs_sockets", name) for name in names)]
-    proofs = given(fresh("new", BOUND + 1), names)._replace(offline=sockets)
-    assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides), proofs) == code
+    sources = Sources(dict.fromkeys(names, HELD), [EMBEDDED], {}, voters={name: read()[name].voter for name in names})
+    proofs = given(None, names)._replace(offline=only_sockets(names))
+    assert refusal_of(require_no_hidden_service, sources, store(ACTIVE, entry(each(HELD))), proofs) == code
+
+
+@pytest.mark.parametrize(
+    ("third", "confirmed", "left_out"),
+    [({}, (), ["n1"]), ({"is_held": True}, (), []), ({}, ("n2",), [])],
+    ids=["free", "held", "confirmed to be down"],
+)
+def test_a_node_that_is_down_and_not_held_counts_in_the_election(third, confirmed, left_out):
+    nodes = {
+        "n1": NodeReading(EMBEDDED, is_down=True, is_held=True, voter=Voter("n1", None).as_data()),
+        "n2": NodeReading(EMBEDDED, is_down=True, voter=Voter("n2", None).as_data(), **third),
+    }
+    voters = {name: node.voter for name, node in nodes.items()}
+    sources = Sources({"n1": HELD, "n2": EMBEDDED}, [EMBEDDED], {}, voters=voters, confirmed_down=confirmed)
+    assert list(find_outside_election(sources, store(ACTIVE, entry(each(HELD))), nodes, ["n1"])) == left_out
 
 
 @pytest.mark.parametrize(
@@ -354,7 +391,8 @@ def test_the_sockets_of_some_nodes_prove_nothing_if_the_others_could_elect_a_lea
         pytest.param(3, 2, 5, 2, False, id="two of five, of which only three vote"),
         pytest.param(3, 2, 4, 2, True, id="two of four, of which only three vote"),
         pytest.param(3, 2, 3, 2, True, id="two of three"),
-        pytest.param(3, 0, 3, 2, True, id="two of three, with a hidden quorum"),
+        pytest.param(3, 0, 3, 2, False, id="two of three, with a hidden quorum"),
+        pytest.param(3, 0, 3, 3, True, id="all three, with a hidden quorum"),
     ],
 )
 def test_nodes_that_were_seen_to_serve_explain_a_new_block_only_while_they_have_a_quorum(
@@ -625,8 +663,7 @@ def test_a_block_after_a_finished_run_is_foreign_only_if_the_nodes_could_not_tak
 
 @pytest.mark.parametrize(
     ("word", "stays"),
-    [({}, True), ({"accept_unproven": "n41 is gone"}, True), ({"accept_unproven": "n4 is gone"}, False),
-     ({"confirmed_down": ["n4"]}, False)],
+    [({}, True), ({"accept_unproven": "NOT checked: n4"}, True), ({"confirmed_down": ["n4"]}, False)],
 )  # fmt: skip
 def test_a_node_that_has_left_the_inventory_stays_on_record_until_the_operator_names_it(word, stays):
     assert ("n4" in begun(store(INVALIDATED, entry(each(NEW, n4=NEW), [NEW])), read(NEW), **word).nodes) == stays

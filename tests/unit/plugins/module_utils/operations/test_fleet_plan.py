@@ -51,7 +51,7 @@ def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
 
 @pytest.mark.parametrize(("check_mode", "asked"), [(False, ["orders"]), (True, [])])
 def test_the_plan_asks_only_for_namespaces_that_timelock_has_and_in_check_mode_for_none(monkeypatch, check_mode, asked):
-    timelock = Mock()
+    timelock = Mock(urls=[])
     monkeypatch.setattr(fleet_plan, "create_timelock_client", lambda params: timelock)
     monkeypatch.setattr(
         fleet_plan, "inspect_cluster", lambda timelock: {"nodes": [], "namespaces": ["orders", "of-others"]}
@@ -62,7 +62,7 @@ def test_the_plan_asks_only_for_namespaces_that_timelock_has_and_in_check_mode_f
     params.update(playing=[], host_looks=[])
     fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)
     assert [call.args[0] for call in timelock.fresh_timestamp.call_args_list] == asked
-    assert asked or not timelock.method_calls
+    assert asked or [call[0] for call in timelock.method_calls] == ["find_servers_that_may_be_old"]
 
 
 FRESH = 7_000_000
@@ -73,6 +73,11 @@ class Listing:
 
     def __init__(self, quorum):
         self.quorum = quorum
+
+    urls = ()
+
+    def find_servers_that_may_be_old(self, _urls):
+        return {}
 
     def namespaces(self):
         if not self.quorum:

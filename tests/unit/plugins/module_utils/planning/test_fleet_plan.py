@@ -145,7 +145,10 @@ NAMED = {"path": "/etc/install.yml.in", "named": "/etc/install.yml", "is_backup"
     ],
 )
 def test_a_service_is_refused_for_what_is_wrong_with_one_node(change, code, value):
-    (refusal,) = fleets.orders(spoiled(2, change))["refusals"]
+    nodes, store = spoiled(2, change), fleets.store()
+    if not nodes[1]["look"].get("probe", {}).get("process", {}).get("running", True):
+        del store["sessions"][1]
+    (refusal,) = fleets.orders(nodes, store)["refusals"]
     assert refusal["code"] == code and value in refusal["msg"]
 
 
@@ -155,7 +158,6 @@ def test_a_service_is_refused_for_what_is_wrong_with_one_node(change, code, valu
         (lambda look: look["config"].update(harmless_keys=["connection.testQuery"]), "connection.testQuery"),
         (lambda look: look.update(unseen_tasks=["a hook includes {{ told }}.yml"]), "{{ told }}.yml"),
         (probe(stops_along=["ui.service"]), "ui.service"),
-        (probe(named_instead=[NAMED]), NAMED["path"]),
         (probe(objections=[{**OBJECTION, "is_grave": False}]), "It names process 1. Correct it"),
     ],
 )
@@ -190,12 +192,16 @@ def test_a_service_is_refused_for_what_is_wrong_with_its_store(more, code):
     assert codes(plan(found=fleets.store(**more))) == [code]
 
 
-def test_an_unfinished_run_and_a_rollback_go_on_with_a_record_that_may_be_lost_and_the_plan_notes_it():
+def test_a_run_that_brings_the_service_up_goes_on_with_a_record_that_may_be_lost_and_the_plan_notes_it():
     """Its nodes may be held until it has ended."""
     at_risk = {"record_at_risk": {"found": "Fewer copies.", "do": "ALTER."}}
     orders = fleets.orders(found=fleets.store(record=fleets.record(), **at_risk))
     assert (orders["todo"], orders["notes"]) == ("migrate", ["Fewer copies. ALTER."])
-    back = fleets.orders(fleets.three("timelock"), fleets.invalidated(**at_risk), fleets.LISTED, direction="reverse")
+    migrated = fleets.invalidated(**at_risk), fleets.LISTED
+    serving = fleets.orders(fleets.three("timelock"), *migrated, direction="reverse")
+    assert fleets.codes(serving) == ["kvs-record-at-risk"]
+    down = fleets.three("timelock", running=False)
+    back = fleets.orders(down, *migrated, direction="reverse", confirmed_down=[node["name"] for node in down])
     assert back["todo"] == "reverse" and "Fewer copies. ALTER." in back["notes"]
 
 
@@ -228,26 +234,24 @@ def test_once_the_store_is_invalidated_a_run_goes_on_without_a_node_that_is_gone
 
 
 @pytest.mark.parametrize(
-    ("reason", "refused"),
+    ("told", "refused"),
     [
-        ("the host of orders-3 was destroyed", []),
-        ("destroyed: orders-3.", []),
-        ("no hosts of the cluster can be looked at", ["inventory-changed"]),
-        ("the hosts of orders-33, orders-3.example.org and old-orders-3 were destroyed", ["inventory-changed"]),
-        (None, ["inventory-changed"]),
+        ({"confirmed_down": ["orders-3"]}, []),
+        ({"accept_unproven": "checked: orders-1, orders-2; NOT checked: orders-3"}, ["inventory-changed"]),
+        ({}, ["inventory-changed"]),
     ],
 )
 @pytest.mark.parametrize("mode", ["leader", "held"])
-def test_before_that_it_does_so_only_where_its_operator_names_the_node(mode, reason, refused):
+def test_before_that_it_does_so_only_where_its_operator_confirms_the_node(mode, told, refused):
     made = [fleets.node(number, look=fleets.look(number, mode, running=mode == "leader")) for number in (1, 2)]
     store = fleets.store(record=fleets.record(numbers={}))
     store["sessions"] = store["sessions"][:2] if mode == "leader" else []
-    planned = plan(made, store, accept_unproven=reason)
+    planned = plan(made, store, **told)
     assert codes(planned) == refused
     notes = [note for note in planned["services"]["orders"]["notes"] if "orders-3 leaves the record" in note]
-    assert [note.startswith(f"accepted unproven ({reason}): ") for note in notes] == ([] if refused else [True])
+    assert len(notes) == (0 if refused else 1)
     newcomer = {**store, "record": fleets.record(nodes=["orders-1", "orders-3"])}
-    assert codes(plan(made, newcomer, accept_unproven=reason)) == refused
+    assert codes(plan(made, newcomer, **told)) == refused
 
 
 def test_a_run_goes_on_with_another_store_where_its_operator_says_why():

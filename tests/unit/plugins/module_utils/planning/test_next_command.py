@@ -45,6 +45,7 @@ def status_for(service):
 
 
 def plan(states, store=fleets.invalidated, record=None, timelock=THERE, **settings):
+    settings.setdefault("accept_old_namespace", "no copy is left")
     nodes = fleets.telling(fleets.nodes(*states), settings)
     found = store(record=None if record is None else fleets.record(**record))
     found["sessions"] = [one for one, node in zip(found["sessions"], nodes, strict=True) if _runs(node)]

@@ -14,7 +14,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planni
 NAMES = ["orders-1", "orders-2", "orders-3"]
 HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
 ACTIVE, INVALIDATED = fleets.store, fleets.invalidated
-REVERSE, RENAME = {"direction": "reverse"}, {"direction": "rename", "rename_to": "shop"}
+REVERSE = {"direction": "reverse"}
+RENAME = {"direction": "rename", "rename_to": "shop", "accept_old_namespace": "no copy is left"}
 RENAMING = {**RENAME, "renamed_from": "orders"}
 REPAIR, NEW_LIST = {"repair": True}, {"direction": "new list"}
 SERVED = {"numbers": {"bound": "2000000", "fresh": "2000005"}}
@@ -273,6 +274,7 @@ def plan_two(state, record, *, third=None, store=fleets.invalidated, told=None, 
     found = store(record=fleets.record(**record))
     found["sessions"] = [] if HELD in state else found["sessions"][:2]
     timelock = {"refusals": [], "namespaces": ["orders", "shop"] if "rename_to" in record else ["orders"]}
+    nodes = fleets.telling(nodes, asked)
     read = [{**node, **(told or {})} for node in nodes], {"orders": found}, {**timelock, "fresh": fresh}
     planned = fleets.way_out(*read, **asked) if "way_out" in asked else plan_fleet(*read, fleets.settings(**asked))
     return planned["services"]["orders"]
@@ -282,11 +284,10 @@ def plan_two(state, record, *, third=None, store=fleets.invalidated, told=None, 
 @pytest.mark.parametrize("epoch", [3, 4], ids=["migrated", "a new list since"])
 def test_a_namespace_is_left_without_a_dropped_node_only_if_that_is_confirmed_to_be_down(epoch, asked):
     record = {**MIGRATED, "outcome": "migrated", "epoch": epoch, **noted(ORDERS, ORDERS, ORDERS, open=ORDERS)}
-    for told in ({}, {"accept_unproven": "orders-30 is gone"}, {"confirmed_down": NAMES[:2]}):
+    for told in ({}, {"accept_unproven": "orders-3 is gone"}, {"confirmed_down": NAMES[:2]}):
         assert codes(plan_two("timelock", record, told=told, **asked)) == ["inventory-changed"]
-    for told in ({"accept_unproven": "orders-3 is gone"}, {"confirmed_down": NAMES[2:]}):
-        planned = plan_two("timelock", record, told=told, **asked)
-        assert (codes(planned), list(planned["sides"])) == ([], NAMES[:2])
+    planned = plan_two("timelock", record, told={"confirmed_down": NAMES[2:]}, **asked)
+    assert (codes(planned), list(planned["sides"])) == ([], NAMES[:2])
 
 
 @pytest.mark.parametrize("asked", [RENAME, REVERSE])

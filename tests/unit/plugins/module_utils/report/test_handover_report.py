@@ -29,7 +29,7 @@ def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells_and_h
     assert (service["todo"], end["outcome"], end["ts"]) == ("migrate", "migrated", str(runs.TS))
     assert [(one["effect"], one["came"]) for one in end["effects"]][-1] == ("record", "changed")
     assert len(end["steps"]) == 9 and end["numbers"] and end["proofs"]
-    assert ["timelock_server_version" in sentence for sentence in end["unchecked"]] == [True]
+    assert end["unchecked"] == []
     assert set(end) == _explained("`end`")
     told = summary(report)
     assert told["run_id"] == runs.RUN_ID and told["by"] == runs.BY and len(json.dumps(told)) < 1000

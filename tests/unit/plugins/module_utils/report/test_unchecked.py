@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.report.unchecked 
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 SERVERS = ["https://tl-1:8421"]
-KNOWN = {"server_version": "0.905.0", "validate_certs": True}
+KNOWN = {"validate_certs": True}
 
 
 def found(lines=None, plan=None, servers=None, **more):
@@ -34,7 +34,6 @@ def without(*keys):
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        ({"server_version": None}, "TimeLock's version"),
         ({"validate_certs": False}, "timelock_validate_certs is off"),
         ({"servers": ["http://tl-1:8421"]}, "plain http"),
         ({"plan": {"trust": "off"}}, "validate_certs of its connection"),

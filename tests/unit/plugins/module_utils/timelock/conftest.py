@@ -53,9 +53,9 @@ class Clock:
     def sleep(self, seconds):
         self._ends.append(self.monotonic() + seconds)
 
-    def exchange(self, server, context, method, path, headers, seconds_left):
+    def exchange(self, server, context, method, path, headers, content, seconds_left):
         """The real exchange, which takes as long as its script says."""
-        reply = exchange.send_http_request(server, context, method, path, headers, lambda: _STUCK_SECONDS)
+        reply = exchange.send_http_request(server, context, method, path, headers, content, lambda: _STUCK_SECONDS)
         takes, left = float(reply.headers.get(TAKES, 0)), seconds_left()
         self.sleep(min(takes, left))
         if takes >= left:

@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
-
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import _is_task_file_absent
@@ -26,23 +24,25 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.hooks.clean_up im
     ],
 )
 @pytest.mark.parametrize("is_relative", [False, True])
-def test_a_clean_up_is_refused_unless_ansible_finds_a_list_of_tasks(tmp_path, content, said, is_relative):
+def test_a_clean_up_is_refused_unless_ansible_finds_a_list_of_tasks(tmp_path, monkeypatch, content, said, is_relative):
     file = tmp_path / "tasks/clean_up.yml"
     file.parent.mkdir()
     if content is not None:
         file.write_text(content)
+    monkeypatch.chdir(file.parent)
     name = file.name if is_relative else str(file)
-    refusal = refuse_unloadable_clean_up(name, SimpleNamespace(get_search_path=lambda: [str(tmp_path)]), DataLoader())
+    refusal = refuse_unloadable_clean_up(name, DataLoader())
     if said:
         assert f"timelock_cleanup_tasks names {name}, " in refusal.found and said in refusal.found
     else:
         assert refusal is None
 
 
-def test_a_file_counts_as_absent_only_on_the_controller_and_by_a_whole_path(tmp_path, monkeypatch):
+def test_a_file_counts_as_absent_only_on_the_controller(tmp_path, monkeypatch):
     monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.chdir(tmp_path)
     (tmp_path / "here.yml").touch()
-    paths = [f"{tmp_path}/here.yml", "~/here.yml", "relative.yml", "~/gone.yml", str(tmp_path), "/a\0b"]
+    paths = [f"{tmp_path}/here.yml", "~/here.yml", "here.yml", "gone.yml", "~/gone.yml", str(tmp_path), "/a\0b"]
     on_controller = [{"look": None}, {"look": {"taken": stamp_now()}}]
     assert [path for path in paths if _is_task_file_absent(on_controller, path)] == paths[3:]
 

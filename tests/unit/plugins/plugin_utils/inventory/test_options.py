@@ -63,7 +63,7 @@ def test_every_option_is_looked_at():
     """But those that the plan, or the look at a node, reads itself, and names."""
     by_the_plan = {
         "timelock_server_urls", "atlasdb_service_name", "timelock_highest_issued",
-        "timelock_accept_start_risk", "timelock_accept_jump",
+        "timelock_accept_start_risk", "timelock_accept_jump", "timelock_accept_old_namespace",
         "timelock_accept_unproven", "timelock_accept_identity", "timelock_client_ssl", "atlasdb_kvs_new_login",
     }  # fmt: skip
     assert {name for name, _option in documented()} - by_the_plan == NAMES

@@ -36,7 +36,7 @@ def limit(name: str) -> list[str]:
 def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_are(name):
     def pasted(state: str, **record: object) -> list[str]:
         store = fleets.invalidated(record=fleets.record(nodes=[name], **record))
-        held = {**fleets.nodes(state)[0], "name": name}
+        held = {**fleets.nodes(state)[0], "name": name, "accept_old_namespace": "no copy is left"}
         status = fleets.status([held], store, fleets.LISTED, playing=[name])["services"]["orders"]
         return arguments(build_command_from_cli_args(read_command(status["then"] or status["again"]), {}))[2:]
 

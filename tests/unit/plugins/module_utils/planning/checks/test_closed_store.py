@@ -37,6 +37,7 @@ def test_a_closed_store_is_accepted_with_a_note(since, asked, todo):
 @pytest.mark.parametrize(("way_out", "todo"), [("resume", "migrate"), ("abort", "put back")])
 def test_an_unfinished_migration_of_a_closed_store_has_both_ways_out(way_out, todo):
     store = closed(unfinished=True, direction="migrate")
+    del store["sessions"][0]  # That of the held node.
     fleet = fleets.way_out(fleets.nodes("held", "leader", "leader"), {"orders": store}, fleets.LISTED, way_out=way_out)
     assert fleet["services"]["orders"]["todo"] == todo
 

@@ -104,3 +104,24 @@ def test_a_name_that_only_the_pod_knows_is_noted_and_raises_no_alarm():
 def test_pods_that_each_name_themselves_are_an_alarm():
     (alarm,) = planned(workload(config={"leader_block": ITSELF}, ready=3))["drifted"]
     assert alarm["code"] == "second-timestamp-service" and alarm["do"].startswith("Scale orders-1 to 1,")
+
+
+@pytest.mark.parametrize(
+    ("leaders", "quorum", "is_refused"),
+    [
+        ([], 0, True),
+        (["http://${1}:1", "http://${2}:1"], 0, True),
+        ([], 2, False),
+        (["http://orders-1:1", "http://orders-2:1"], 0, False),
+    ],
+    ids=["both hidden", "each entry hidden", "a majority of any list", "a list in full"],
+)
+def test_a_rollback_is_refused_if_placeholders_may_give_two_leaders(leaders, quorum, is_refused):
+    made = fleets.nodes("timelock", "timelock")
+    for node in made:
+        node["look"]["config"]["leader_block"] = {"local_server": "", "leaders": leaders, "quorum": quorum}
+    assert codes(plan(made, fleets.invalidated(), direction="reverse")) == ["reverse-multi-node"] * is_refused
+    assert codes(plan(made, fleets.invalidated(), direction="reverse", accept_unproven="both are set")) == []
+
+    failed_migration = fleets.invalidated(record=fleets.record(nodes=["orders-1", "orders-2"]))
+    assert codes(plan(made, failed_migration, direction="reverse")) == []

@@ -191,3 +191,15 @@ def test_a_plan_that_was_kept_with_another_fence_is_stale():
     kept = fleets.plan(found=fleets.store(fence=seen()))
     assert codes(plan(seen(), kept=kept)) == []
     assert codes(plan(None, kept=kept)) == ["plan-stale"]
+
+
+@pytest.mark.parametrize(
+    ("loss", "is_pooled", "is_refused"),
+    [("always", False, True), ("at reset", True, True), ("at reset", False, False), (None, True, False)],
+)
+def test_a_new_login_whose_sessions_would_lose_the_old_role_is_refused(loss, is_pooled, is_refused):
+    store = fleets.store()
+    if is_pooled:
+        store["view"]["pooler"] = {"ports": {}, "idle": [{"user": "orders_2"}]}
+    made = plan(seen(trial={"identity": fleets.IDENTITY, "missing": [], "role_loss": loss}), its_store=store)
+    assert codes(made) == ["fence-login"] * is_refused

@@ -40,7 +40,7 @@ def test_a_timelock_that_is_too_old_for_the_client_is_refused_with_a_version_tha
         ("0.1140.0", "palantir-0.1605.0", "palantir-0.1606.0"),
         ("0.1175.0", "palantir-0.1606.0", None),
         ("0.1175.0", "0.1175.0", None),
-        ("0.300.0", "palantir-0.700.0", "not checked: "),
+        ("0.300.0", "palantir-0.700.0", None),
     ],
 )
 def test_versions_that_may_work_together_get_a_note_at_most(client, server, note):
@@ -60,3 +60,24 @@ def test_a_service_on_timelock_is_not_refused_for_the_versions(direction):
 def test_servers_are_installed_only_by_the_tags_of_atlasdb():
     with pytest.raises(Refusal, match="the AtlasDB version in the name"):
         installable("palantir-0.1295.0")
+
+
+MAYBE_OLD = {**fleets.TIMELOCK, "maybe_old": {fleets.SERVERS[1]: "answered 404"}}
+
+
+@pytest.mark.parametrize("asked", [{}, {"rehearsal": "whole"}])
+@pytest.mark.parametrize(
+    ("told", "is_refused"),
+    [
+        ({}, True),
+        ({"server_version": "palantir-0.700.0"}, True),
+        ({"server_version": "0.643.0"}, False),
+        ({"server_version": "palantir-0.1161.0"}, False),
+        ({"accept_unproven": "its supplier says 0.650.0"}, False),
+    ],
+)
+def test_a_server_that_shows_no_safe_version_is_refused_unless_the_inventory_names_one(asked, told, is_refused):
+    planned = fleets.orders(fleets.three(config={"version": "0.300.0"}), timelock=MAYBE_OLD, **asked, **told)
+    assert fleets.codes(planned) == ["timelock-too-old"] * is_refused
+    for refusal in planned["refusals"]:
+        assert [url for url in fleets.SERVERS if url in refusal["found"]] == [fleets.SERVERS[1]]

@@ -432,7 +432,8 @@ def test_where_a_service_is_says_every_playbook_alike_whatever_it_would_do(store
     """In the plan that a report keeps, too."""
     asked = [
         {"direction": "migrate"}, {"direction": "reverse"}, {"direction": "migrate", "repair": True},
-        {"direction": "rename", "rename_to": "orders"}, {"direction": "rename", "rename_to": "shop"},
+        {"direction": "rename", "rename_to": "orders"},
+        {"direction": "rename", "rename_to": "shop", "accept_old_namespace": "no copy is left"},
     ]  # fmt: skip
     told = [now(store, FRESH, modes, **one)[0] for one in asked]
     assert [one["state"] for one in told] == [state] * len(asked)
@@ -542,3 +543,11 @@ def test_a_node_that_nobody_could_look_at_is_not_counted_as_up_or_down():
     told = fleets.status(nodes)
     status = told["services"]["orders"]
     assert (status["up"], status["configuration"], status["agree"]) == ("?", "1 ?, 2 leader", "?")
+
+
+def test_a_status_calls_nothing_consistent_that_it_has_not_read():
+    punches = {"now": 0, "hours": 0, "nodes": {}, "punches": [], "unread": None}
+    store = fleets.invalidated(punches=punches)
+    assert now(store, FRESH, ON)[0]["agree"] == "yes"
+    assert now(store, fleets.LISTED, ON)[0]["agree"] == "?"
+    assert now({**store, "punches": {**punches, "unread": "It is too large."}}, FRESH, ON)[0]["agree"] == "?"

@@ -20,7 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-KNOWN = TimelockSettings(["https://tl-1:8421"], "0.905.0", True)
+KNOWN = TimelockSettings(["https://tl-1:8421"], True)
 
 
 def listed(plan):
@@ -37,20 +37,17 @@ def service(name, **more):
     return plan.copy_with_notes(notes)
 
 
-def test_the_screen_and_the_json_name_the_pooler_and_the_version_and_what_would_settle_them():
+def test_the_screen_and_the_json_name_the_pooler_and_what_would_settle_it():
     plan = {**fleets.plan(found=fleets.store(server={})), "run_id": "r1"}
     text = "\n".join(listed(plan))
-    assert "pooler" in text and "timelock_kvs_poolers" in text and "Set timelock_server_version" in text
+    assert "pooler" in text and "timelock_kvs_poolers" in text
     assert [one["text"] for one in document(PLAN, plan, "", {})["unchecked"]] == listed(plan)
 
 
 def test_what_is_settled_is_no_longer_listed():
     before = listed(fleets.plan(validate_certs=False))
-    after = listed(fleets.plan(server_version="0.905.0"))
-    assert [line.partition(":")[0] for line in before if line not in after] == [
-        "TimeLock's version",
-        "The TimeLock servers' identity",
-    ]
+    after = listed(fleets.plan())
+    assert [line.partition(":")[0] for line in before if line not in after] == ["The TimeLock servers' identity"]
 
 
 def test_a_node_without_a_health_url_is_listed_before_the_outage():

@@ -133,3 +133,9 @@ def test_a_way_back_that_did_not_end_goes_on_by_the_number_on_record_while_no_no
             assert (service["highest_issued"], service["highest_proved"]) == (str(TS + 1), proved)
     configured["look"] = fleets.look(2, "timelock")
     assert wants_a_number(plan([held(1), configured, held(3)], record=begun)[1])
+
+
+def test_it_is_wanted_where_the_punches_could_not_be_read():
+    punches = {"now": 0, "hours": 0, "nodes": {}, "punches": [], "unread": None}
+    assert not wants_a_number(plan(store={"punches": punches})[1])
+    assert wants_a_number(plan(store={"punches": {**punches, "unread": "It is too large."}})[1])

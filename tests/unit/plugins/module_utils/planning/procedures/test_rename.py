@@ -34,7 +34,8 @@ def plan(made, store=None, record=None, listed=("orders",), others=(), direction
     for node in others:
         stores[node["service"]] = fleets.store(identity={**fleets.IDENTITY, "database": node["service"]})
     timelock = {"refusals": [], "namespaces": list(listed), "fresh": fresh or {}}
-    fleet = fleets.plan([*made, *others], stores, timelock, **{"direction": direction, "rename_to": "shop", **more})
+    asked = {"direction": direction, "rename_to": "shop", "accept_old_namespace": "no copy is left", **more}
+    fleet = fleets.plan([*made, *others], stores, timelock, **asked)
     return fleet, fleet["services"]["orders"]
 
 
@@ -53,10 +54,16 @@ def test_a_name_that_nobody_compared_with_those_of_services_left_out_is_noted():
     assert plan(nodes(*MIGRATED), others=[fleets.node(4, "users")])[1]["notes"] == [warning]
 
 
-def test_the_plan_warns_of_the_old_namespace_only_if_it_renames():
-    (warning,) = plan(nodes(*MIGRATED))[1]["notes"]
-    assert warning.startswith("a node that starts with the old namespace orders after the rename corrupts the data")
-    assert "Pause deployments until every template, image and spare host has the new namespace" in warning
+def test_a_rename_begins_only_if_the_operator_vouches_that_no_old_file_can_start():
+    for told in ({}, {"accept_unproven": "all is checked"}):
+        (refusal,) = plan(nodes(*MIGRATED), accept_old_namespace="", **told)[1]["refusals"]
+        assert refusal["code"] == "proof-missing" and "timelock_accept_old_namespace" in refusal["do"]
+    assert codes(plan(nodes(*MIGRATED), accept_old_namespace="true")) == ["reason-missing", "proof-missing"]
+    (note,) = plan(nodes(*MIGRATED))[1]["notes"]
+    assert note.startswith("accepted unproven (no copy is left): no node will start with the old namespace orders")
+
+    half = nodes("timelock", "held", "held", namespaces=("shop", "orders", "orders"))
+    assert codes(plan(half, record=BEGUN, listed=("orders", "shop"), accept_old_namespace="")) == []
     assert plan(nodes(*MIGRATED, namespaces=["shop"] * 3), listed=("orders", "shop"))[1]["notes"] == []
 
 
@@ -120,7 +127,7 @@ def test_a_rename_that_did_not_end_goes_on_but_to_no_other_name_and_with_no_thir
 def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good():
     made = nodes("timelock", "held", namespaces=("shop", "orders"))
     assert codes(plan(made, record=BEGUN, listed=("orders", "shop"))) == ["inventory-changed"]
-    planned = plan(made, record=BEGUN, listed=("orders", "shop"), accept_unproven="orders-3 was destroyed")
+    planned = plan(made, record=BEGUN, listed=("orders", "shop"), confirmed_down=["orders-3"])
     assert codes(planned) == []
     assert "orders-3 is down, so orders-3 leaves the record" in " ".join(planned[1]["notes"])
 

@@ -126,7 +126,7 @@ def test_only_one_node_gets_an_embedded_file_if_that_has_no_leader_block(count, 
 def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good(began):
     made, record = nodes("held", "held"), {**BEGUN, "direction": began}
     assert codes(plan(made, MIGRATED, record)) == ["inventory-changed"]
-    _fleet, service = plan(made, MIGRATED, record, accept_unproven="orders-3 was destroyed")
+    _fleet, service = plan(made, MIGRATED, record, confirmed_down=["orders-3"])
     assert (service["refusals"], service["todo"]) == ([], "reverse")
     assert "orders-3 is down, so orders-3 leaves the record" in " ".join(service["notes"])
 

@@ -323,7 +323,7 @@ def test_the_nodes_own_pooler_may_be_named_too_under_any_name():
         assert in_the_way(plan(nodes(), IDLE, console=console, named=[POOLER, "bouncer:6432"])) == []
 
 
-def test_a_pooler_of_the_group_that_serves_others_or_is_not_seen_refuses_nothing_and_the_plan_says_so():
+def test_a_pooler_of_the_group_that_serves_others_refuses_nothing_and_the_plan_says_so():
     users = fleets.node(4, "users")
     theirs = users["look"]["probe"]["process"]["sockets"][0]["local"]
     same_name = consoles({SECOND: PgBouncerConnections([session(theirs)], set())})
@@ -332,11 +332,16 @@ def test_a_pooler_of_the_group_that_serves_others_or_is_not_seen_refuses_nothing
         (second([theirs]), {"others": [users], "console": same_name}),
         (second([FORGOTTEN], ["10.0.5.2:41000"]), {}),
         (second([FORGOTTEN], servers=[]), {}),
-        ({"host": "pooler-2", "address": "pooler-2", "pooler": True, "failed": "no route"}, {}),
     ):
         service = plan(nodes(DATABASE), DIRECT, look, **more)
         assert in_the_way(service) == [] and service["view"]["kind"] == "store"
         assert "not checked: idle clients behind the pooler at pooler-2" in said(service)
+
+
+def test_a_pooler_of_the_group_that_cannot_be_read_is_a_missing_proof():
+    lost = {"host": "pooler-2", "address": "pooler-2", "pooler": True, "failed": "no route"}
+    (refusal,) = plan(nodes(DATABASE), DIRECT, lost)["refusals"]
+    assert refusal["code"] == "proof-missing" and "pooler-2" in refusal["found"]
 
 
 def test_a_session_that_has_closed_since_the_look_does_not_excuse_a_pooler_that_knows_the_login():

@@ -67,7 +67,8 @@ def own_hosts(*sessions):
 
 @pytest.mark.parametrize("store", [cluster(NODES), own_hosts(), own_hosts(session("10.0.0.1", 5000))])
 def test_a_service_all_of_whose_nodes_are_seen_is_to_be_migrated(store):
-    service = plan(NODES, store)["services"]["orders"]
+    reason = "no other host has the file" if store["view"]["kind"] == "nodes" else ""
+    service = plan(NODES, store, accept_unproven=reason)["services"]["orders"]
     assert (service["todo"], service["view"]) == ("migrate", store["view"])
     assert (
         service["sessions_seen"] == ["orders-1", "orders-2", "orders-3"] and service["proofs"]["orders-1"]["sessions"]
@@ -108,7 +109,8 @@ def test_a_node_is_refused_unless_each_of_its_connections_to_the_store_is_seen(t
     ids=["a node is down", "a node has a known client's address", "the store shows a client", "all nodes are held"],
 )
 def test_there_is_one_refusal_where(nodes, store, known, code):
-    assert codes(plan(nodes, store, known_clients=known)) == [code]
+    reason = "no other host has the file" if code == "kvs-session-open" else ""
+    assert codes(plan(nodes, store, known_clients=known, accept_unproven=reason)) == [code]
 
 
 def test_a_node_whose_idle_sessions_the_database_ends_is_refused_with_that_setting():
@@ -259,7 +261,13 @@ def test_another_process_that_is_connected_to_the_store_from_a_nodes_host_cannot
 
 
 def test_where_nobody_sees_the_sessions_of_others_a_plan_says_which_services_it_has_not_looked_at():
-    planned = fleets.plan([*NODES, UNSEEN], {"orders": own_hosts(), "users": None})
-    (note,) = planned["services"]["orders"]["notes"]
+    planned = fleets.plan([*NODES, UNSEEN], {"orders": own_hosts(), "users": None}, accept_unproven="looked")
+    _accepted, note = planned["services"]["orders"]["notes"]
     assert codes(planned) == [] and "users" in note and "plan all services" in note
-    assert plan(NODES, own_hosts())["services"]["orders"]["notes"] == []
+
+
+@pytest.mark.parametrize("asked", [{}, {"rehearsal": "whole"}])
+def test_without_cassandras_hosts_or_a_fence_a_whole_proof_is_missing(asked):
+    (refusal,) = plan(NODES, own_hosts(), **asked)["services"]["orders"]["refusals"]
+    assert refusal["code"] == "proof-missing"
+    assert "cassandra_nodes" in refusal["do"] and "atlasdb_kvs_new_login" in refusal["do"]
