@@ -12,6 +12,7 @@
           atlasdb_after_start_tasks: &hook >-
             {{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/tasks/kill_controller.yml
           timelock_rename_to: shop
+          timelock_accept_old_namespace: the lab has no copy of an old file
           timelock_quiet_seconds: 1
       register: rename
       changed_when: true
