@@ -34,7 +34,7 @@ def test_the_readmes_service_is_migrated_while_the_leader_is_killed_and_is_resto
         files = services.read_configurations()
         plan = services.succeed("plan.yml", "--diff")
         assert re.search(r"(?m)^\+.*https://timelock-3\.example\.com:8421", plan.output), plan.tail
-        services.succeed("rehearse.yml", "-e", "timelock_rehearse_closes_store=true")
+        services.succeed("rehearse.yml")
         assert services.read_configurations() == files
         _assert_closed(services)
         services.assert_as_before()

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import logging
 import re
 import shutil
@@ -19,7 +20,7 @@ from lab.real import jars, ledger
 from lab.timelock import certificates
 from support.databases import fence_logins
 from support.faults.kills import kill_at
-from support.fleets.fleet import wait_for
+from support.fleets.fleet import MAY_RENAME, wait_for
 
 TELL = logging.getLogger("story").info
 
@@ -50,7 +51,7 @@ def test_services_are_migrated_rolled_back_and_migrated_again(lab, tmp_path, pai
         services.set(timelock_waves=[2])
         elected, single = services.services
         TELL(f"a rehearsal closes the stores of {pair}")
-        services.succeed("rehearse.yml", "-e", "timelock_rehearse_closes_store=true")
+        services.succeed("rehearse.yml")
         _deploy_too_early(services, elected)
 
         TELL("the clients' own migration, from the closed stores")
@@ -170,7 +171,7 @@ def test_killed_runs_are_aborted_and_resumed_behind_a_fence_and_the_namespace_is
         assert not fence_logins.old_may_log_in(lab, bills)
 
         TELL("the namespace is renamed")
-        services.succeed("rename_namespace.yml", "-e", "timelock_rename_to=invoices")
+        services.succeed("rename_namespace.yml", "-e", json.dumps({"timelock_rename_to": "invoices", **MAY_RENAME}))
         services.assert_migrated()
         assert ["bills", "invoices"] in [report.namespaces for report in lab.check()]
 

@@ -38,20 +38,28 @@ def cut_without_context(old: Sequence[str], new: Sequence[str], is_masked: Seque
     """Return a hunk for each change, without the lines around it; None if they could land in a wrong place.
 
     ``git apply`` without its option takes each such hunk for the end of the file. So one of them must have a line that
-    stands nowhere else, and keeps the patch from applying so. A hunk that only adds lines also replaces the line above
-    with itself, unless it adds top-level keys at the end anyway.
+    stands nowhere else, and keeps the patch from applying so. A hunk that only adds lines finds its place by
+    replacing a neighbour with itself: the line above, or the next key of the same block. Top-level keys at the end
+    need none.
     """
-    hunks = []
+    hunks: list[Hunk] = []
     for change in find_changes(old, new):
-        only_adds = change.old_start == change.old_end
-        if only_adds and not (change.old_end == len(old) and _measure_depth(new[change.new_start]) == 0):
-            if change.old_start == 0 or is_masked[change.old_start - 1]:
+        at = change.old_end
+        if change.old_start == at and (at < len(old) or _measure_depth(new[change.new_start]) > 0):
+            if at > (hunks[-1].end if hunks else 0) and not is_masked[at - 1]:
+                change = change._replace(old_start=at - 1, new_start=change.new_start - 1)
+            elif at < len(old) and not is_masked[at] and _are_siblings(old[at], new[change.new_start]):
+                change = change._replace(old_end=at + 1, new_end=change.new_end + 1)
+            else:
                 return None
-            change = change._replace(old_start=change.old_start - 1, new_start=change.new_start - 1)
         hunks.append(Hunk(change.old_start, change.old_end, [change]))
     places = index_lines(old, 0, len(old))
     is_pinned = any(len(places[line]) == 1 for one in hunks if one.end < len(old) for line in old[one.start : one.end])
     return hunks if is_pinned else None
+
+
+def _are_siblings(line: str, other: str) -> bool:
+    return bool(line.strip()) and _measure_depth(line) == _measure_depth(other)
 
 
 class _Outline:

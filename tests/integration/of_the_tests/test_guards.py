@@ -529,7 +529,7 @@ GUARDS = {
     # The operator: what the plan checks of a word, and what it advises
     "no_node_is_started_by_hand_beside_another_refusal": Guard(
         "planning/next_command.py",
-        '{refusal["code"] for refusal in refusals} - {"inventory-node-missing"} != {UNHEALTHY_CODE}',
+        '{refusal["code"] for refusal in refusals} - _CODES_OF_A_MOVE != {UNHEALTHY_CODE}',
         f"{NEXT}::test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong",
     ),
     "a_timelock_that_answers_is_not_lost": Guard(

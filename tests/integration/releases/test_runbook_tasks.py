@@ -85,14 +85,23 @@ def test_a_safe_number_reactivates_the_bound_only_once_no_client_writes(world, c
     assert paste(world, OF_1_0[RAISE])["bound"] == SAFE
 
 
-@pytest.mark.parametrize("cells", [{LIVE: encode(V)}, {LIVE: INVALID, BACKUP: encode(V)}], ids=["active", "older"])
-def test_a_restored_store_is_invalidated_again_under_nodes_on_timelock_and_only_once(world, clock, cells):
+def _restore_under_nodes_on_timelock(world, clock, cells):
     world.take_block()
     Run(world, "migrate").until()
-    world.rows.cells = dict(cells)
+    world.rows.cells = cells
     world.connect()
     clock.sleep = lambda _seconds: world.punch(world.take_timestamp("orders"))
     clock.sleep(60)
+
+
+def test_an_older_invalidated_number_is_never_made_live_under_nodes_on_timelock(world, clock):
+    _restore_under_nodes_on_timelock(world, clock, {LIVE: INVALID, BACKUP: encode(V)})
+    assert paste(world, OF_1_0[INVALIDATE])["failed"]
+    assert state_of(world) == ("invalidated", V, False)
+
+
+def test_a_restored_store_is_invalidated_again_under_nodes_on_timelock_and_only_once(world, clock):
+    _restore_under_nodes_on_timelock(world, clock, {LIVE: encode(V)})
     assert paste(world, OF_1_0[INVALIDATE])["state"] == "invalidated"
     after = state_of(world)
     assert after[1] > V + BLOCK

@@ -145,6 +145,15 @@ def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_pa
     assert results(old, patch_of(tmp_path, old, new)) == [new, new]
 
 
+def test_a_block_that_returns_between_masked_comments_and_a_key_needs_nothing_filled_in(tmp_path):
+    leader, below = LEADER.partition("\n")[2], "  initializeAsync: false\n"
+    old = f"atlasdb:\n  timelock: {{}}\n  # Ask: hunter\n{STORE}  # See: hunter\n{below}"
+    new = f"atlasdb:\n  # Ask: hunter\n{STORE}  # See: hunter\n{leader}{below}"
+    patch = patch_of(tmp_path, old, new)
+    assert results(old, patch) == [new, new] and "hunter" not in patch
+    assert apply(old, patch) is None
+
+
 def test_a_token_among_the_drivers_parameters_is_in_no_diff_and_no_patch(tmp_path):
     store = "  keyValueService:\n    connection:\n      dbLogin: orders\n"
     store += "      connectionParameters:\n        ticket: hunter\n"
