@@ -74,8 +74,8 @@ def count_serving(world):
         (MIGRATE, {"setup": BLIND}, "read"),
         (MIGRATE, {"setup": CASSANDRA, "options": (FENCE,)}, "read"),
         (MIGRATE, {"setup": CASSANDRA, "options": (OWN_MIGRATION,)}, "read"),
+        (Command("rehearse.yml -e timelock_rehearse_closes_store=false"), {"setup": CASSANDRA}, "read"),
         (Command("rehearse.yml"), {"setup": CASSANDRA}, "read"),
-        (Command("rehearse.yml -e timelock_rehearse_closes_store=true"), {"setup": CASSANDRA}, "read"),
         (Command("migrate.yml", (Event("lose_timelock", None, "fast_forward"),)), {"setup": CASSANDRA}, "read"),
     ],
 )

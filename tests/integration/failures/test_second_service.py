@@ -39,6 +39,7 @@ def _set_up(services: Fleet, setup: str, ending: contextlib.ExitStack) -> None:
             everything["children"]["postgres_poolers"] = {"hosts": {"pooler-1": None}}
         if setup == BLIND:
             del everything["children"]["cassandra_nodes"]
+            everything["vars"]["timelock_accept_unproven"] = "no other host has a client"
 
     services.write(change)
 

@@ -51,6 +51,7 @@ def _write(fleet: HostFleet, **variables: object) -> None:
         everything["hosts"] = {GATE: {"ansible_host": fleet.lab.hosts[GATE].address}}
         # They are where the controller has no way to.
         del everything["children"]["cassandra_nodes"]
+        everything["vars"]["timelock_accept_unproven"] = "no other host has a client"
 
     fleet.write(change)
 

@@ -140,6 +140,6 @@ def test_status_names_each_and_says_what_to_type_or_to_look_up_and_alarms_for_wh
 
 
 def test_status_fails_and_writes_nothing(status):
-    run, _services, before, after = status
+    run, services, before, after = status
     assert not run.ok
-    assert after == before
+    assert but_questions(after, *services) == but_questions(before, *services)

@@ -71,7 +71,8 @@ def test_the_module_refuses_such_a_template_in_a_playbook_without_a_plan(lab, tm
         _write_template(node, template)
         options = {
             "state": "timelock", "stage": True, "path": str(node.config_path), "template": str(template),
-            "service_name": node.service.name, "service": {"manager": "sls"}, "atlasdb_version": "0.905.0",
+            "service_name": node.service.name, "atlasdb_version": "0.905.0",
+            "service": {"manager": "sls", "unit": "{{ atlasdb_service_unit }}"},
             "timelock": {"servers": list(lab.settings.timelock_urls), "ssl": "{{ timelock_client_ssl }}"},
             "epoch": 1, "run_id": "own", "operator": "ops",
         }  # fmt: skip

@@ -226,10 +226,10 @@ def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan
         if isinstance(after["database"], str):  # On Cassandra the mark is a cell, which the look leaves out.
             changed = set(after["database"].splitlines()) ^ set(before["database"].splitlines())
             assert changed and all(re.search("_timestamp|last_allocated", line) for line in changed), changed
-    assert all(service["closes_store"] for service in told.report["services"].values())
     assert "2 services rehearsed" in told.page
     for name, service in told.report["services"].items():
         assert not [target for target in told.calls if name in target]
+        assert f"{name}: note: a run has closed the store" in planned
         assert service["end"]["ts"] and service["end"]["outage_seconds"]
         assert re.search(rf"{name}: rehearsed at \S+, estimate: [\d.]+ s until all nodes serve", planned)
 

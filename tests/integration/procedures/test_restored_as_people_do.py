@@ -16,7 +16,7 @@ from support.fleets.fleet import ACTIVE, CASSANDRA, Fleet, Run, fleet, lab
 
 __all__ = ["lab"]
 
-CLOSES_STORE = ("-e", "timelock_rehearse_closes_store=true")
+LEAVES_OPEN = ("-e", "timelock_rehearse_closes_store=false")
 START_BY_HAND = "On the host of"
 
 
@@ -62,7 +62,7 @@ def test_pg_restore_with_clean_undoes_a_closing_beside_its_record_and_the_status
     with fleet(lab, tmp_path, 1) as services:
         (service,) = services.services
         dump = call_postgres_tool(lab, service, "pg_dump", "--format=custom")
-        last_issued = _rehearse_and_stop(services, *CLOSES_STORE)
+        last_issued = _rehearse_and_stop(services)
         call_postgres_tool(lab, service, "pg_restore", "--clean", "--if-exists", dump=dump)
         _assert_embedded_service_is_repaired(services, last_issued)
 
@@ -72,7 +72,7 @@ def test_a_dump_from_before_a_rehearsal_is_loaded_into_a_dropped_schema_and_the_
     with fleet(lab, tmp_path, 1) as services:
         (service,) = services.services
         dump = call_postgres_tool(lab, service, "pg_dump")
-        last_issued = _rehearse_and_stop(services)
+        last_issued = _rehearse_and_stop(services, *LEAVES_OPEN)
         drop_schemas_and_load(lab, service, "public", dump)
         _assert_embedded_service_is_repaired(services, last_issued)
 
@@ -81,7 +81,7 @@ def test_a_dump_from_before_a_rehearsal_is_loaded_into_a_dropped_schema_and_the_
 def test_a_dump_with_an_older_record_replaces_both_schemas_of_a_migrated_service_which_is_invalidated(lab, tmp_path):
     with fleet(lab, tmp_path, 1) as services:
         (service,) = services.services
-        assert services.play("rehearse.yml").ok
+        assert services.play("rehearse.yml", *LEAVES_OPEN).ok
         dump = call_postgres_tool(lab, service, "pg_dump")
         services.migrate()
         services.await_more_timestamps()
@@ -95,7 +95,7 @@ def test_a_dump_with_an_older_record_replaces_both_schemas_of_a_migrated_service
 
 
 @pytest.mark.long("cassandra")
-@pytest.mark.parametrize("options", [CLOSES_STORE, ()], ids=["closing", "plain"])
+@pytest.mark.parametrize("options", [(), LEAVES_OPEN], ids=["closing", "open"])
 def test_a_snapshot_of_the_services_tables_undoes_a_rehearsal_and_the_status_prints_the_raise(lab, tmp_path, options):
     """The tables keep their ids, so only the record's numbers show this restore."""
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:
