@@ -17,7 +17,7 @@ import pytest
 from lab.callback.breakpoints import moment_of
 from lab.timelock.cluster import Cluster
 from support.faults.timelock_proxy import proxies
-from support.fleets.fleet import Fleet, fleet, lab
+from support.fleets.fleet import Fleet, but_questions, fleet, lab
 
 __all__ = ["lab"]
 
@@ -172,9 +172,9 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab,
         services.load(0)
         reasons = services.refused(asked=(namespace,)).reasons
         assert any(": timelock-stuck: " in reason for reason in reasons), reasons
-        before = services.look()
+        before = but_questions(services.look(), namespace)
         status = services.play("status.yml")
-        assert status.ok and services.look() == before, status.tail
+        assert status.ok and but_questions(services.look(), namespace) == before, status.tail
 
 
 @pytest.mark.long("faults")

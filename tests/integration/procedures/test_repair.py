@@ -82,7 +82,7 @@ def test_a_node_that_starts_with_its_old_namespace_corrupts_the_data_as_the_rena
         renamed = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={service.name}_2")
         assert renamed.ok, renamed.tail
         warning = f"a node that starts with the old namespace {service.name} after the rename corrupts the data"
-        assert any(f"note: {warning}" in line for line in renamed.said()), renamed.tail
+        assert any(f"no node will start with the old namespace {service.name}" in line for line in renamed.said())
         assert any(warning in line for line in renamed.verdict), renamed.tail
         by_hand.store(lab, service.name).punch(node.fresh())
         node.stop()

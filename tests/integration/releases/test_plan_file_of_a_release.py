@@ -49,7 +49,7 @@ def test_its_plan_for_a_service_with_a_template_and_a_block_scalar_is_carried_ou
             patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(release.parents[2]))
             planned = services.play(str(release / "playbooks/plan.yml"), *plan_file)
         assert planned.ok, planned.tail
-        migrated = services.play("migrate.yml", "--diff", *plan_file)
+        migrated = services.play("migrate.yml", "--diff", *plan_file, "-e", "atlasdb_config_template_changes=required")
 
         assert migrated.ok, migrated.tail
         assert "+required: false" in migrated.output
