@@ -226,6 +226,8 @@ class ServiceFacts:
             return False
         if self.is_restored_by(action_plan) or self.request.starts_only or self.request.repair_action:
             return False
+        if self.state is ServiceState.MIGRATED and action_plan.todo == MIGRATE:
+            return False  # All that is left to do is to bring nodes up on TimeLock.
         if not self.is_in_between:
             return True
         # Until a node may have used TimeLock, an abort brings the service back.

@@ -878,6 +878,15 @@ def test_a_rollback_without_timelock_finds_a_forgotten_client_or_says_that_it_ca
     assert any("no forgotten client waits for TimeLock" in note for note in notes) != is_seen, notes
 
 
+def test_a_migration_that_only_brings_a_held_node_up_needs_no_proof_about_other_hosts():
+    aborts = ABORT, Command(f"abort.yml -e timelock_confirmed_down={TWO}")
+    simulation = after(MIGRATE, killed("reverse.yml", "quiet_stop", 8), Event("fill_disk", TWO), *aborts, setup=BLIND)
+    simulation.world.host(TWO).has_full_disk = False
+    assert TWO not in serving(simulation)
+    simulation.type("migrate.yml")
+    assert TWO in serving(simulation), simulation.screen.text
+
+
 _FURTHER = "orders-107"
 _ADDED, _DROPPED = Event("add_embedded"), Event("drop", _FURTHER)
 
