@@ -16,6 +16,7 @@ from unittest import mock
 import pytest
 from ansible import context
 from ansible.cli.playbook import PlaybookCLI
+from ansible.errors import AnsibleParserError
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible.utils.vars import load_extra_vars
@@ -50,7 +51,9 @@ RUN_IDS = [
     "#jinja2:variable_start_string:'<',variable_end_string:'>'\n<1+1>", "'a'", "a\\x41", " a ", "a --limit b", "007",
 ]  # fmt: skip
 PIECES = [*RUN_IDS, *" \t\n\0'\"\\`$;&|<>*?!~#=,:@-{}[]é\u2028😀", "{{", "}}", "{#", "$HOME", " -e ", "true", "a"]
-TEXT = st.lists(st.sampled_from(PIECES) | st.characters(), max_size=6).map("".join)
+TEXT = st.lists(st.sampled_from(PIECES) | st.characters(codec="utf-8"), max_size=6).map("".join)
+HALF_A_CHARACTER = st.characters(categories=["Cs"])
+"""A lone surrogate. JSON can store one, but Ansible takes none in a variable."""
 
 
 @cache
@@ -140,7 +143,15 @@ def test_what_an_earlier_release_has_stored_is_printed_as_the_text_that_it_meant
     assert render(paste(build_command_from_cli_args(read_command(f"resume.yml -e {stored}"), {}))) == {"x": value}
 
 
-@given(TEXT)
+@given(TEXT, HALF_A_CHARACTER)
+@example("", "\ud800")
+def test_a_value_with_half_a_character_stops_the_next_run_and_never_arrives_altered(text, half):
+    options = paste(build_command_from_cli_args(RESUME.with_options(Variable(TAKE_OVER, text + half)), {}))
+    with pytest.raises(AnsibleParserError):
+        render(options)
+
+
+@given(st.lists(TEXT | HALF_A_CHARACTER, max_size=3).map("".join))
 def test_no_stored_text_fails_the_reader_or_gets_past_the_shell(text):
     line = build_command_from_cli_args(read_command(f"resume.yml {text}"), {})
     if line.isprintable():
