@@ -72,8 +72,8 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             msg = f"unexpected: {printable(str(error))}"
             failure = {"timelock_failure": {"step": "play", "code": "unexpected", "msg": msg}}
         results = {**failure, **recorded_results(service, hostvars)}
-        if outcome(service, results) == FAILED:
-            _FAILED_SERVICE_FLAGS[service.number] = 1
+        # A second attempt may have made up for a failure.
+        _FAILED_SERVICE_FLAGS[service.number] = int(outcome(service, results) == FAILED)
         return {"changed": changed, "voice": results}
 
     def _run_service_play(self, plan: ServicePlan, procedure: str | None) -> bool:

@@ -422,7 +422,7 @@ def failed_services(facts, services, lost, wave=()):
     So does one whose coordinator has not come back from a hook. Services with a host in the present ``wave`` do not
     count, since all of a wave begin.
     """
-    failed = {name for name in facts if re.fullmatch("timelock_failed_[0-9]+", name)}
+    failed = {name for name in facts if re.fullmatch("timelock_failed_[0-9]+", name) and facts[name]}
     in_hook = [name for name in facts if re.fullmatch("timelock_in_hook_[0-9]+", name) and facts[name]]
     failed |= {name.replace("in_hook", "failed") for name in in_hook}
     plans = parse_service_plans(services).values() if lost or failed else ()

@@ -62,6 +62,8 @@ WRONG_PASSWORD = "wrong password"
 """Marks the finding that a store has rejected a password."""
 MAY_NOT_CONNECT = "may not connect"
 """Marks the finding that a login lacks the right to connect to its database. Its advice is the grant."""
+REPEATABLE = "repeatable"
+"""Marks the finding that a check has proved nothing, or is outdated. It has found no fault, so a run may repeat it."""
 NO_PROGRAM = "no program"
 """Marks the finding that a container lacks the program that was to run in it."""
 

@@ -26,8 +26,6 @@ REASONS = ("accept_unproven", "accept_identity", "accept_start_risk", "accept_ju
 _ANSWERS = ("true", "yes", "on", "y", "t", "1", "false", "no", "off", "n", "f", "0", "none", "null")
 """Words that YAML and Ansible read as a boolean or null. Passed as text by -e, even "no" would waive proofs."""
 
-TAKE_AGAIN = "Nothing needs fixing: type the printed command, which repeats the check."
-"""The advice where timelock_accept_unproven would not help."""
 ONE_RUN = "If another run is active, let it finish. Otherwise type the printed command, which repeats the checks."
 NAME_NODES = "List every node of the service in it."
 

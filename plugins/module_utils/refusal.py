@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
-from .findings import REFUSAL, Finding
+from .findings import REFUSAL, REPEATABLE, Finding
 from .playbook_command import Variable, format_words
 from .printable import printable
 
 _AWAIT_HOLDER = "Check whether ansible-playbook still runs on that run's machine. If it does, wait for it to end."
+
+_TAKE_AGAIN = "Nothing needs fixing: type the printed command, which repeats the check."
 
 TAKE_OVER_OPTION = "timelock_take_over_run"
 
@@ -412,6 +414,13 @@ class Refusal(Finding, Exception):
         """The refusal as the result of a failed module."""
         said = {"code": self.code, "found": self.found, "do": self.do, "msg": str(self)}
         return {"failed": True, "changed": False, **said, **({"concerns": self.concerns} if self.concerns else {})}
+
+
+class Unproved(Refusal):
+    """A check has proved nothing, or is outdated, and only has to be repeated. It has found no fault and no client."""
+
+    def __init__(self, found: str, code: str = "proof-missing", do: str = _TAKE_AGAIN):
+        super().__init__(code, found, do, REPEATABLE)
 
 
 class FailedStart(Refusal):

@@ -204,6 +204,17 @@ punch_scan:
   returned: if this step or an earlier one has scanned C(_punch) after the stop
   type: dict
   version_added: 1.2.0
+repeated:
+  description: A sentence on each check that the step has repeated.
+  returned: if there is one
+  type: list
+  elements: str
+  version_added: 2.0.0
+second_attempt:
+  description: Why the run takes the procedure's steps once more; null if it does not.
+  returned: for O(step=record_recovery)
+  type: str
+  version_added: 2.0.0
 turns_back:
   description: Whether the run rolls back by itself.
   returned: for O(step=decide) and O(step=record_recovery)

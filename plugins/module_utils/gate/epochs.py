@@ -16,14 +16,12 @@ from collections.abc import Mapping
 from typing import Any, Protocol, TypedDict
 
 from ..proofs import Guard, OperatorLocked, describe
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 
 OWN = "own"
 """The file that a node has, or had before its hold."""
 STAGED = "staged"
 """The new file that the run has put beside it."""
-
-_NEXT_RUN = "Nothing needs fixing on the node: type the printed command, which repeats this step."
 
 
 class Permit(TypedDict):
@@ -99,11 +97,9 @@ def require_handover(handover: Mapping[str, Any], guard: Guard) -> None:
     if is_same_epoch and is_same_run:
         return
 
-    raise Refusal(
-        "proof-missing",
+    raise Unproved(
         f"This run ({guard.run_id}, epoch {guard.epoch}) has not permitted the node to start with its file. That"
-        f" permission came from another run ({handover.get('run_id')}, epoch {handover.get('epoch')}).",
-        _NEXT_RUN,
+        f" permission came from another run ({handover.get('run_id')}, epoch {handover.get('epoch')})."
     )
 
 
@@ -131,7 +127,7 @@ def require_permit(handover: Mapping[str, Any], guard: Guard, sha256: str | None
     permitted = [handover["files"][kind] for kind in kinds if kind in handover["files"]]
     if sha256 not in permitted:
         found = f"The run has not permitted the node to start with the file that has the SHA-256 {str(sha256)[:16]}."
-        raise Refusal("proof-missing", found, _NEXT_RUN)
+        raise Unproved(found)
 
 
 def _is_permit(handover: Mapping[str, Any]) -> bool:

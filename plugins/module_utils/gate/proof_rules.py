@@ -22,9 +22,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ..identity import Identity, require_same_store
-from ..proofs import KVS_SOCKETS, NAME_NODES, NODE_KINDS, ONE_RUN, SESSIONS, TAKE_AGAIN, Guard, Stamp, age, name_of
+from ..proofs import KVS_SOCKETS, NAME_NODES, NODE_KINDS, ONE_RUN, SESSIONS, Guard, Stamp, age, name_of
 from ..readings import BoundReading, Observations, Readings, StoreReading
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 from ..sources import list_namespaces
 from .numbers import require_above_bound
 
@@ -122,7 +122,7 @@ def guard_of(proofs: Sequence[Proof]) -> Guard | None:
             guards.add(Guard(str(proof["run_id"]), int(proof["epoch"])))
         except (KeyError, TypeError, ValueError):
             found = f"{name_of(proof)} does not say which run made it."
-            raise Refusal("proof-missing", found, TAKE_AGAIN) from None
+            raise Unproved(found) from None
 
     if len(guards) > 1:
         runs = ", ".join(sorted(f"{guard.run_id} (epoch {guard.epoch})" for guard in guards))
@@ -138,15 +138,15 @@ def check_age(name: str, taken: Any, max_age: float, now: Stamp) -> Refusal | No
     try:
         seconds = age(taken, now)
     except (KeyError, TypeError):
-        return Refusal("proof-missing", f"{name} does not say when it was made.", TAKE_AGAIN)
+        return Unproved(f"{name} does not say when it was made.")
 
     if seconds < 0:
         found = f"{name} is from another machine or boot, or a clock went back since."
-        return Refusal("proof-missing", found, TAKE_AGAIN)
+        return Unproved(found)
     if seconds > max_age:
         found = f"{name} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted."
         do = "If that happens in the next run too, move fewer services at once or raise timelock_max_proof_age."
-        return Refusal("proof-missing", found, do)
+        return Unproved(found, do=do)
     return None
 
 
@@ -199,7 +199,7 @@ def check_sessions_current(store: StoreReading, seen: Observations, now: Stamp) 
     taken = seen.sessions.taken
     if not taken or not _follows_present_bound(taken, store, seen):
         found = f"The run has not checked the store's sessions since it read the bound {store.number}."
-        return Refusal("proof-missing", found, TAKE_AGAIN)
+        return Unproved(found)
     return check_age("The check of the store's sessions", taken, seen.max_proof_age, now)
 
 
@@ -249,7 +249,7 @@ def require_after_holds(proof: Proof, proofs: Proofs) -> None:
     if not proofs.follows_holds(proof["taken"], node):
         whose = "node's hold" if node else "last hold of a node"
         found = f"{name_of(proof)} is older than the {whose}, and must be repeated."
-        raise Refusal("proof-missing", found, TAKE_AGAIN)
+        raise Unproved(found)
 
 
 def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
@@ -347,11 +347,11 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
     """
     proof = proofs.timelock
     if not proof:
-        raise Refusal("proof-missing", "The run has not checked that TimeLock is above the bound.", TAKE_AGAIN)
+        raise Unproved("The run has not checked that TimeLock is above the bound.")
     try:
         fresh = int(proof["fresh_timestamp"])
     except (KeyError, TypeError, ValueError):
-        raise Refusal("proof-missing", "The check of TimeLock returned no fresh timestamp.", TAKE_AGAIN) from None
+        raise Unproved("The check of TimeLock returned no fresh timestamp.") from None
 
     require_above_bound(fresh, above)
     _require_recent(proof, proofs)

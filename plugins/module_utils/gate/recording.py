@@ -12,7 +12,7 @@ from typing import Any
 from ..bound import INVALIDATED
 from ..proofs import Guard, Stamp
 from ..readings import Observations, Readings, StoreReading
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources
 from . import second_service, starts
 from .locking import begin
@@ -160,7 +160,7 @@ def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> N
     contradicted = [name for name, source in permitted.items() if nodes.get(name) not in (source, UNKNOWN)]
     if wrong := revoked or contradicted:
         found = f"The run stopped, because {', '.join(wrong)} may still start with another timestamp source."
-        raise Refusal("proof-missing", found, "Nothing needs fixing: the printed command cancels that start.")
+        raise Unproved(found)
 
     # Rule 3: a new permit needs every node to be held, or on the permit's source.
     record = Sources(nodes, used=(), permitted={}, retired=after.get("retired", ()))

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ..bound import INVALIDATED
-from ..proofs import SESSIONS, TAKE_AGAIN
+from ..proofs import SESSIONS
 from ..readings import NOT_READ, Observations, Readings, StoreReading
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, get_namespace, list_namespaces
 from .election import choose_one_election
 from .numbers import covers
@@ -168,7 +168,7 @@ def require_last_timestamps(sources: Sources, store: StoreReading, proofs: Proof
     for namespace in _list_namespaces_left(sources, source):
         if namespace not in last_by_source:
             found = f"The run has not checked that the namespace {get_namespace(namespace)} is no longer in use."
-            raise Refusal("proof-missing", found, TAKE_AGAIN)
+            raise Unproved(found)
 
         # This checks the proof's age and its store. Its number may be any.
         last = require_timelock(proofs._replace(timelock=last_by_source[namespace]), store.identity, ANY_TIMESTAMP)
@@ -187,7 +187,7 @@ def require_above(proofs: Proofs, store: StoreReading, source: str, number: int)
     namespace = require_timelock(proofs, store.identity, number)["namespace"]
     if format_timelock_source(namespace) != source:
         found = f"The namespace {namespace} was fast-forwarded, but the nodes would use {get_namespace(source)}."
-        raise Refusal("proof-missing", found, TAKE_AGAIN)
+        raise Unproved(found)
 
 
 def require_switch(sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, source: str) -> None:
@@ -229,7 +229,7 @@ def _require_no_session(store: StoreReading, seen: Observations, proofs: Proofs)
     # The check had a gap, and gave no proof. Only the nodes' own stops cover them, so each must follow the last block.
     if early := list_early_stops(store, seen):
         found = f"The run has not checked that {', '.join(early)} stayed down until it read the bound {store.number}."
-        raise Refusal("proof-missing", found, TAKE_AGAIN)
+        raise Unproved(found)
 
 
 def list_nodes_that_may_run(sources: Sources, nodes: Readings) -> list[str]:

@@ -15,8 +15,7 @@ from typing import Any
 from ..announced_waits import announce_wait
 from ..node.files.epoch import Run
 from ..node.files.names import HOLD_FIRST_LINE, is_hold
-from ..proofs import TAKE_AGAIN
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 from .mounts import is_key_mounted_in_pod
 from .other_writers import describe_last_writer
 from .pods import parse_api_time
@@ -305,7 +304,7 @@ def _may_skip_pod_exit_proof(workload: Workload) -> bool:
 def require_held(workload: Workload) -> Hold:
     held = workload.saved.hold
     if held is None:
-        raise Refusal("proof-missing", f"{workload.name} is not held, so a pod could start.", TAKE_AGAIN)
+        raise Unproved(f"{workload.name} is not held, so a pod could start.")
     if held.key != str(workload.install) or not workload.can_overwrite_config:
         writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
         found = f"{writer} has written a different configuration to {workload.install} while {workload.name} was held."

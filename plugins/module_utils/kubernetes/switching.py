@@ -17,7 +17,7 @@ from ..gate.epochs import OWN, STAGED, require_permit
 from ..node.files.disk import sha256
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK, REVERSED, SWITCHED
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 from . import offline
 from .kubectl import RetryableRefusal
 from .replaced_file import find_overwrite_time
@@ -66,7 +66,7 @@ def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | Non
     staged = workload.saved.staged
     if staged is None or staged.source != workload.original_config_hashes:
         found = f"The run has prepared no new configuration for the current files of {workload.name}."
-        raise Refusal("config-changed", found, "Nothing needs fixing: the printed command prepares it again.")
+        raise Unproved(found, "config-changed")
     require_permit(permit, run.guard, staged.new.install, STAGED)
     earlier = workload.saved.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)

@@ -52,6 +52,8 @@ class StepModuleCaller(Caller):
         self.attributed_step: str | None = None
         self.changed = False
         self.diffs: list[Result] = []
+        self.repeated: list[str] = []
+        """A sentence for the operator on each check that the step has repeated."""
         self.result_so_far = StepResult()
         self.is_in_outage = False
         self.punch_scan: PunchScan | None = None

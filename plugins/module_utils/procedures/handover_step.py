@@ -75,7 +75,12 @@ def handover_step(options: Result, task_caller: Caller, registered: Result | Non
         result = (task.function(caller, inputs) or StepResult()).as_dict()
     except Exception as error:
         result = {**caller.result_so_far.get_non_default_fields(), **_build_failure_result(options["step"], error)}
-    optional = {"step": caller.attributed_step, "diff": caller.diffs, "punch_scan": caller.punch_scan}
+    optional = {
+        "step": caller.attributed_step,
+        "diff": caller.diffs,
+        "punch_scan": caller.punch_scan,
+        "repeated": caller.repeated,
+    }
     extras = {key: value for key, value in optional.items() if value}
     return {**result, **extras, "ended": time.time(), "steady_seconds": steady_seconds, "changed": caller.changed}
 

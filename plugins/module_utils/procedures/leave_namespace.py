@@ -9,19 +9,32 @@ Unlike a store's bound, a namespace cannot be invalidated.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
+from ..findings import REPEATABLE
 from ..gate.changes import Start
 from ..gate.numbers import highest_of_rename
 from ..operations.timestamp_info import timestamp_info
-from ..run.operation import Result
-from ..timelock.cluster import get_clock_offsets, is_namespace_idle
+from ..refusal import Unproved
+from ..run.operation import Failed, Result
+from ..timelock.cluster import NOT_QUIET, get_clock_offsets, is_namespace_idle
 from .checks.migration import are_proofs_recent
-from .coordinator import StepModuleCaller, get_lock_arguments, prove_service_offline, query_timelock
+from .coordinator import (
+    StepModuleCaller,
+    get_lock_arguments,
+    prove_service_offline,
+    query_timelock,
+    require_no_other_sessions,
+)
 from .node_progress import prove_nodes_stopped, require_nodes_to_start
 from .permits import record_nodes, request_permits
 from .results import NamespaceIdlePeriod
 from .step_input import ServiceContext, StepInput
+
+_STEADY_TIMELOCK = (
+    "If TimeLock's leader keeps changing, find the cause in its servers' logs. Otherwise raise timelock_max_proof_age."
+)
 
 
 def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeriod:
@@ -35,13 +48,13 @@ def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeri
     began = inputs.idle if inputs.idle.succeeded else _begin_idle_period(caller, context)
     idle.written, idle.proofs = began.written, prove_service_offline(caller, inputs)
     # A busy client does not cost the whole period.
-    idle.left = query_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
+    idle.left = watch_old_namespace(caller, inputs, began.left, 0, idle.proofs)
     nodes = require_nodes_to_start(inputs, ())  # At this point the service can still be restored.
     record_nodes(caller, inputs, {})
     if idle.left and "written" in (idle.written or {}):
         # Only a second look shows whether a client has written meanwhile. It is left out if the first was not whole.
         caller.punch_scan = None
-    idle.left = take_final_namespace_timestamp(caller, context, idle)
+    idle.left = take_final_namespace_timestamp(caller, inputs, idle)
     idle.nodes, idle.young = nodes, are_proofs_recent(idle.proofs, context.max_proof_age)
     # A rollback gives the nodes their files next, once this step is not taken again. A rename reads back first.
     if context.procedure.reactivates_bound and (idle.young or inputs.idle.succeeded):
@@ -108,14 +121,39 @@ def query_old_namespace(caller: StepModuleCaller, context: ServiceContext, **opt
     return query_timelock(caller, context, context.left_namespace, **proved_for, **options)
 
 
+def watch_old_namespace(
+    caller: StepModuleCaller, inputs: StepInput, since: Result | None, seconds: float, proofs: Sequence[Result]
+) -> Result | None:
+    """Return the old namespace's next timestamp, once it has been unused for ``seconds`` after the answer ``since``.
+
+    A watch that has proved nothing begins anew, as long as the ``proofs`` of the stop would outlast it. One that has
+    found a client is never repeated.
+    """
+    context = inputs.context
+    while True:
+        try:
+            return query_old_namespace(caller, context, quiet_since=since, quiet_seconds=seconds)
+        except Failed as failed:
+            if failed.result.get("concerns") != REPEATABLE:
+                raise
+            found = failed.result["found"]
+        if not are_proofs_recent(proofs, context.max_proof_age - context.outage_context.quiet_wait):
+            raise Unproved(f"{found} There is no time for another watch.", NOT_QUIET, _STEADY_TIMELOCK)
+        caller.repeated.append(f"{context.service}: {found} The run has watched it again.")
+        since = query_old_namespace(caller, context)
+        # The failed watch may have hidden the arrival of a client, which is idle by now.
+        require_no_other_sessions(caller, inputs)
+
+
 def take_final_namespace_timestamp(
-    caller: StepModuleCaller, context: ServiceContext, idle: NamespaceIdlePeriod
+    caller: StepModuleCaller, inputs: StepInput, idle: NamespaceIdlePeriod
 ) -> Result | None:
     """Wait until the old TimeLock namespace has been unused for long enough, then take its final timestamp.
 
     That timestamp is above all that the namespace has issued.
     """
-    last = query_old_namespace(caller, context, quiet_since=idle.left, quiet_seconds=context.outage_context.quiet_wait)
+    context = inputs.context
+    last = watch_old_namespace(caller, inputs, idle.left, context.outage_context.quiet_wait, idle.proofs)
     if last and context.outage_context.may_miss_clients:
         timestamp_info(caller, kvs=context.kvs, written_before=idle.written)
     return last

@@ -9,19 +9,18 @@ Its handover bound (TS) is the last timestamp of the old namespace.
 
 from __future__ import annotations
 
-from typing import cast
+from dataclasses import replace
 
 from ..operations.timestamp_info import timestamp_info
-from ..timelock.cluster import ClusterSnapshot, require_namespace_idle
 from .checks.rollback import require_above_known
 from .coordinator import StepModuleCaller, update_stored_run_state
 from .leave_namespace import (
     fetch_max_timestamp_of_namespaces,
     get_highest_issued_timestamp,
-    query_old_namespace,
     take_final_namespace_timestamp,
+    watch_old_namespace,
 )
-from .migrate import allow_first_start, verify_store_and_timelock
+from .migrate import allow_first_start, fast_forward, verify_store_and_timelock
 from .node_progress import prove_nodes_stopped
 from .results import HandoverBound, VerifiedHandoverResult
 from .step_input import StepInput
@@ -31,7 +30,7 @@ def rename_read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     """Take the old namespace's last timestamp as the handover bound (TS), and write it into the record."""
     context = inputs.context
     bound = caller.track_result(HandoverBound(store=timestamp_info(caller, kvs=context.kvs)))
-    bound.left = take_final_namespace_timestamp(caller, context, inputs.idle)
+    bound.left = take_final_namespace_timestamp(caller, inputs, inputs.idle)
     highest = fetch_max_timestamp_of_namespaces(caller, context, get_highest_issued_timestamp(context, bound.left))
     require_above_known(inputs.plan, highest, "timelock-behind-backup")
     bound.ts, bound.proofs = str(highest), inputs.idle.proofs
@@ -44,8 +43,13 @@ def rename_read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHan
     context, result = inputs.context, caller.track_result(VerifiedHandoverResult())
     handover, seen = verify_store_and_timelock(caller, inputs, result)
     result.proofs += prove_nodes_stopped(inputs)
-    later = query_old_namespace(caller, context)
-    require_namespace_idle(cast(ClusterSnapshot, inputs.bound.left), cast(ClusterSnapshot, later))
+    last = inputs.bound.left
+    later = watch_old_namespace(caller, inputs, last, context.outage_context.quiet_wait, inputs.idle.proofs)
+    if last and later and later["quiet_from"] != last["quiet_from"]:
+        # The watch has begun anew, so the new namespace must pass a later timestamp.
+        inputs = replace(inputs, bound=rename_read(caller, replace(inputs, idle=replace(inputs.idle, left=later))))
+        fast_forward(caller, inputs)
+        return rename_read_back(caller, inputs)
     allow_first_start(caller, inputs, result, seen)
     result.handover = {**handover, "namespace": context.namespace, "ts": inputs.bound.ts}
     result.accepted_unproven = context.accept_unproven if context.outage_context.all_are_down else None

@@ -211,6 +211,8 @@ class StepFailure(StepResult):
 
     step: str = ""
     code: str = ""
+    found: str | None = None
+    concerns: str = ""
     fate_unknown: bool = False
 
 
@@ -241,6 +243,8 @@ class RecoveryOutcome(StepResult):
     words: str = ""
     words_if_serving: str | None = None
     turns_back: bool = False
+    second_attempt: str | None = None
+    """Why the run takes the procedure's steps once more, if it does."""
     nodes_down: dict[str, str] = field(default_factory=dict)
     serving: None = None
     code: str | None = None

@@ -41,7 +41,7 @@ def reverse_restore(caller: StepModuleCaller, inputs: StepInput) -> BoundReactiv
     context, plan = inputs.context, inputs.plan
     with caller.attribute_to_step("reverse_configure"):
         configured = _prove_embedded_config(inputs)
-    last = take_final_namespace_timestamp(caller, context, inputs.idle)
+    last = take_final_namespace_timestamp(caller, inputs, inputs.idle)
     at_least = checks.reverse_to(plan, get_highest_issued_timestamp(context, last), context.margin)
     restored = caller.track_result(BoundReactivationResult(configured=configured, bound=plan.bound))
     if plan.live:

@@ -83,6 +83,8 @@ class ServiceContext(NamedTuple):
     other_clients: Sequence[str] = ()
     reverse_on_failure: bool = False
     reverse_opens_store: bool = False
+    second_attempt: str | None = None
+    """Why the run is taking the procedure's steps for the second time, if it is."""
     first_nodes: Sequence[str] = ()
     """The nodes that start before the others, if nothing fails."""
     fenced: bool = False

@@ -114,7 +114,7 @@ STEPS = {
     ),
 
     "rename_read": StepSpec("Last timestamp", (StepTask(rename.rename_read, _RECORD, _STORE),)),
-    "rename_read_back": StepSpec("Verify", (StepTask(rename.rename_read_back, _RECORD, _STORE),)),
+    "rename_read_back": StepSpec("Verify", (StepTask(rename.rename_read_back, _FORWARD, _STORE),)),
     "rename_report": StepSpec("Report"),
 
     "node_by_node": StepSpec("Node by node", (

@@ -13,9 +13,11 @@ from typing import Any, TypedDict
 from ..bound import out_of_range
 from ..gate.numbers import is_above
 from ..proofs import Stamp, since, stamp_now
-from ..refusal import Refusal
+from ..refusal import Refusal, Unproved
 from .client import ServerState, TimeLock
 from .namespace import require_namespace
+
+NOT_QUIET = "timelock-not-quiet"
 
 
 class ClusterSnapshot(TypedDict, total=False):
@@ -159,7 +161,7 @@ def sleep_for_rest_of_idle_period(earlier: ClusterSnapshot, seconds: float) -> N
     passed = since(earlier["quiet_from"])
     if passed is None:
         found = "The check that no client uses the namespace began on another machine or before a reboot, so it failed."
-        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the printed command checks again.")
+        raise Unproved(found, NOT_QUIET)
     time.sleep(max(0.0, seconds - passed))
 
 
@@ -172,20 +174,30 @@ def is_namespace_idle(earlier: Mapping[str, Any], later: Mapping[str, Any]) -> b
 
 
 def require_namespace_idle(earlier: ClusterSnapshot, later: ClusterSnapshot) -> None:
-    """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between two snapshots.
+    """Raise Refusal ``timelock-not-quiet`` unless it is proved that nobody took a timestamp between two snapshots.
 
-    A new leader skips up to 1,000,000 timestamps, which would hide those that others took.
+    It is Unproved if the gap may have no client behind it: a new or restarted leader skips up to 1,000,000 timestamps,
+    and a request of ours whose answer was lost may have taken one.
     """
-    if earlier["leader"] != later["leader"]:
-        found = (
-            f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} during the check that no client"
-            " uses the namespace."
-        )
-        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the printed command checks again.")
+    if is_namespace_idle(earlier, later):
+        return
     taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
-    if taken:
+    if earlier["leader"] != later["leader"]:
+        mishap = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']}"
+    elif _has_leader_restarted(earlier, later):
+        mishap = f"TimeLock's leader {later['leader']} restarted"
+    elif 0 < taken < later.get("requests", 0):
+        mishap = "An answer of TimeLock was lost"
+    else:
         found = f"The namespace should be unused now, but a client took {taken} timestamps from it between two checks."
-        raise Refusal("timelock-not-quiet", found)
+        raise Refusal(NOT_QUIET, found)
+    raise Unproved(f"{mishap} during the check that no client uses the namespace.", NOT_QUIET)
+
+
+def _has_leader_restarted(earlier: ClusterSnapshot, later: ClusterSnapshot) -> bool:
+    """Return whether the leader has told two snapshots different UUIDs. A server draws a new one at each start."""
+    servers = [*earlier.get("nodes", ()), *later.get("nodes", ())]
+    return len({server["uuid"] for server in servers if server["url"] == later["leader"] and server["uuid"]}) > 1
 
 
 PROOF_SCOPE_OPTIONS = {

@@ -129,9 +129,15 @@ timelock_may_roll_back: false
 timelock_is_rolling_back: false
 timelock_undoing: "{{ timelock_request.direction | atlasdb.timelock.get_procedure(true) }}"
 timelock_needs_rollback: "{{ timelock_of_coordinator.timelock_recovery.turns_back | default(false) }}"
+# A second attempt waits until the other services of the wave have taken their steps.
+timelock_steps_follow: false
+timelock_needs_second_attempt: >-
+  {{ timelock_of_coordinator.timelock_recovery.second_attempt | default(none) is truthy
+     and 'second_attempt' not in timelock_settings }}
 timelock_needs_recovery: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
-     and (timelock_of_coordinator.timelock_recovery | default(none) is falsy or timelock_needs_rollback) }}
+     and (timelock_of_coordinator.timelock_recovery | default(none) is falsy or timelock_needs_rollback
+          or timelock_needs_second_attempt) }}
 
 # A node that was lost in the first step gets neither its hook, which would fail, nor its stop.
 timelock_stops: "{{ timelock_part.stops and not atlasdb_staged.unreachable | default(false) }}"

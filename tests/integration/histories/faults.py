@@ -193,6 +193,12 @@ def elect(world, _host, _run):
     world.namespaces = {name: counter + BLOCK for name, counter in world.namespaces.items()}
 
 
+@fault("TimeLock's leader restarts, and is elected again", 0)
+def restart_leader(world, _host, _run):
+    world.timelock_restarts += 1
+    world.namespaces = {name: counter + BLOCK for name, counter in world.namespaces.items()}
+
+
 @fault("TimeLock is lost", 2, BETWEEN, lambda world, *_: world.has_timelock and world.store == INVALIDATED)
 def destroy_timelock(world, _host, _run):
     world.has_timelock = False

@@ -227,9 +227,12 @@ class TimeLock:
 
     def nodes(self):
         return [
-            {"url": url, "code": None, "reachable": True, "is_leader": url == self.leader, "clock_ahead": 0}
+            {
+                "url": url, "code": None, "reachable": True, "is_leader": url == self.leader, "clock_ahead": 0,
+                "uuid": f"{url} {self._world.timelock_restarts}",
+            }
             for url in self.urls
-        ]
+        ]  # fmt: skip
 
     def namespaces(self):
         return list(self._world.namespaces)

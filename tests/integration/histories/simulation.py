@@ -42,6 +42,7 @@ _ADVICE_TO_RETIRE = (
 )
 _ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
 _ADVICE_BEFORE_ANY_COMMAND = "It stays held|On the host of|Correct atlasdb_service_ports"
+_ADVICE_TO_REPEAT = "Nothing needs fixing|If that happens in the next run too|Try again"
 _READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
@@ -201,6 +202,7 @@ class Simulation:
         if self.screen.text and not text.startswith("status.yml"):
             self.story.append(f"  It says: {' '.join(self.screen.text.splitlines()[0].split())}")
         check_words(self.screen, world, was_touched=before != self._snapshot())
+        self._check_no_repetition_is_left(text)
         if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):
             raise Violation(f"a printed command is refused: {self.screen.refused[0]}")
         cause = re.search(r"Cause \((.*?)\)", self.screen.text)
@@ -215,6 +217,14 @@ class Simulation:
                 raise Violation("a printed command stops a node that served, and did not say so")
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
+
+    def _check_no_repetition_is_left(self, text):
+        """Raise Violation if a run has left its service down, only advises to repeat it, and has not done so itself."""
+        is_ended_run = not (self.screen.refused or text.startswith(_READ_ONLY))
+        has_repeated = "The run has taken its steps again" in self.screen.text
+        advice = re.search(_ADVICE_TO_REPEAT, self.screen.text)
+        if is_ended_run and advice and not has_repeated and self._missing() and not self._count_serving():
+            raise Violation(f"a run ends with its service down, and only advises to repeat it: {advice[0]}")
 
     @property
     def _are_words_judged(self):

@@ -244,7 +244,7 @@ class World:
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
         self.timeline, self.has_timelock, self.last_to_lock, self.locked_at = 1, True, None, 0.0
-        self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
+        self.namespaces, self.timelock_leader, self.timelock_restarts, self.servers = {}, 0, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.options, self.late, self.destroyed = list(options), [], []
         self.controller = "controller-1"

@@ -15,14 +15,13 @@ import json
 import shlex
 import time
 
-from ...refusal import Refusal
+from ...refusal import Refusal, Unproved
 from ...snapshot import HoldMarker, ProcessSnapshot
 from . import disk
 from .epoch import MIGRATE, REHEARSE, REPAIR, Run
 from .names import HOLD_FIRST_LINE, Beside, is_hold
 from .plain_file import require_plain
 
-AGAIN = "Nothing needs fixing on the node: type the printed command, which holds it again."
 _RESTORE = "Restore the kept file from a backup, under the same name. Do not start the node by hand."
 GIVE_BACK = (
     "Pause whatever wrote the file, usually configuration management. Then copy the kept file over it, but do not"
@@ -121,7 +120,7 @@ def require_intact(beside: Beside, marker: HoldMarker | None) -> HoldMarker:
     """The marker. Raises Refusal proof-missing if the node is not held, hold-impossible if its hold was
     overwritten."""
     if marker is None:
-        raise Refusal("proof-missing", f"The node is not held: its marker file {beside.marker} is missing.", AGAIN)
+        raise Unproved(f"The node is not held: its marker file {beside.marker} is missing.")
     if not is_intact(beside, marker):
         raise refuse_rewritten(beside)
     return marker

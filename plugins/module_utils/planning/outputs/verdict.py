@@ -65,6 +65,8 @@ FINAL_CHECK = "verdict"
 AFTER_THE_STEPS = ("steady", FINAL_CHECK)
 """Where a service can fail although all steps of its procedure were done."""
 
+_SIGNS_OF_BEGINNING = ("timelock_failure", "timelock_lock", "timelock_first_attempt", "timelock_second_attempt")
+
 _GOOD = (*OUTCOMES, *CHECK_MODE_OUTCOMES, LEFT_OUT, LEFT_ALONE, NEW)
 
 
@@ -90,7 +92,7 @@ def outcome(service: ServicePlan, voice: dict) -> str:
         return service.todo
     if _has_ended_well(voice) and "timelock_first_attempt" not in voice:
         return service.procedure.outcome
-    return FAILED if {"timelock_failure", "timelock_lock", "timelock_first_attempt"} & set(voice) else NOT_BEGUN
+    return FAILED if set(_SIGNS_OF_BEGINNING) & set(voice) else NOT_BEGUN
 
 
 def _has_ended_well(voice: dict) -> bool:
@@ -404,7 +406,11 @@ def _end(service: ServicePlan, voice: dict, times: dict, get_step_title: StepTit
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
         "node_times": times.get("node_times", {}),
-        "warnings": [*times.get("warnings", ()), *(voice.get("timelock_read_back") or {}).get("unchecked", ())],
+        "warnings": [
+            *times.get("warnings", ()),
+            *(voice.get("timelock_read_back") or {}).get("unchecked", ()),
+            *(said for name in _RECORDED for said in voice.get(name, {}).get("repeated", ())),
+        ],
         "failure": failure and {"step": failure["step"], **_told(failure)},
         "left": describe_outcome(left.get("words") or "") or lost,
         "watched_seconds": None,
@@ -442,7 +448,7 @@ _MAY_ACCEPT = (
 
 _RECORDED = (
     "timelock_failure", "timelock_lock", "timelock_released", "timelock_recovery", "timelock_bound",
-    "timelock_first_attempt", "timelock_intent", *_MAY_ACCEPT,
+    "timelock_first_attempt", "timelock_second_attempt", "timelock_intent", "timelock_idle", *_MAY_ACCEPT,
 )  # fmt: skip
 
 

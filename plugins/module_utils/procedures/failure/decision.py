@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...findings import REPEATABLE
 from ...gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
 from ...gate.starts import ELSEWHERE, LEFT_SOURCE, NO_BOUND, OLDER_STORE
 from ...planning.facts import AWAY
@@ -37,7 +38,7 @@ The service cannot be restored. It goes forward, or is rolled back with all proo
 
 HALF_ROLLED_BACK, NEEDS_REPAIR, STORE_IS_OLDER, STORE_ACTIVE_AGAIN = "as_left", "repair", "older", "reactivated"
 OLD_LOGIN_DISABLED, NODE_MAY_USE_OTHER_SOURCE, RECORD_NOT_WRITTEN = "shut_out", "elsewhere", "not_on_record"
-HAS_SECOND_SERVICE, UNKNOWN = "second_service", "unknown"
+HAS_SECOND_SERVICE, NOT_REPEATED, UNKNOWN = "second_service", "not_repeated", "unknown"
 """The decisions by which the nodes of a failed service stay held until a later run."""
 
 FIRST_START_STEPS = ("restart_first", "own_migration")
@@ -64,6 +65,17 @@ def name_recovery(refusal: Refusal | None, procedure: Procedure, record: Mapping
         MISPLACED_BACKUP_CODE: NEEDS_REPAIR,
     }
     return ways.get(refusal.concerns or refusal.code, UNKNOWN)
+
+
+def deserves_second_attempt(inputs: StepInput, way: str) -> bool:
+    """Return whether the run takes its steps once more, because the nodes stay held only for want of a current check.
+
+    That is what resume.yml would do, with a new lock and all checks. A sign of another client rules it out.
+    """
+    if inputs.context.second_attempt or inputs.decision.turns_back:
+        return False
+    has_other_cause = way in (UNTOUCHED, RESTORE, HAS_SECOND_SERVICE, NODE_MAY_USE_OTHER_SOURCE)
+    return inputs.failure.concerns == REPEATABLE and not has_other_cause
 
 
 def should_roll_back(inputs: StepInput, sources: Sources) -> bool:

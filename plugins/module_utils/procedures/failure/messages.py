@@ -29,6 +29,7 @@ _WHY_HELD = {
     decision.NODE_MAY_USE_OTHER_SOURCE: "a node may still run, and take timestamps from another source",
     decision.RECORD_NOT_WRITTEN: "the handover record, which lists the nodes as held, could not be updated",
     decision.HAS_SECOND_SERVICE: "another timestamp service may use the store, and the two would corrupt its data",
+    decision.NOT_REPEATED: "its first attempt had gone too far, and its second could not begin",
     decision.UNKNOWN: "the state of the store is unknown",
 }
 

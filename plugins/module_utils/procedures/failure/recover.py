@@ -38,11 +38,13 @@ from .decision import (
     HALF_RENAMED,
     HALF_ROLLED_BACK,
     MAY_MIGRATE_ITSELF,
+    NOT_REPEATED,
     OLD_LOGIN_DISABLED,
     RECORD_NOT_WRITTEN,
     RESTORE,
     UNKNOWN,
     UNTOUCHED,
+    deserves_second_attempt,
     name_recovery,
     should_roll_back,
 )
@@ -56,6 +58,8 @@ def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     context, lock, decision = inputs.context, inputs.lock, RecoveryDecision(way=RESTORE)
     if inputs.plan.todo == REPAIR_ONLINE:
         return RecoveryDecision(way=UNTOUCHED)
+    if context.second_attempt and not lock.succeeded:
+        return RecoveryDecision(way=NOT_REPEATED)
     # The nodes that an unfinished run of another procedure holds are not those of a rolling restart to start.
     if not lock.succeeded or (context.procedure.keeps_namespace and lock.document.get("unfinished")):
         return RecoveryDecision(way=UNTOUCHED)
@@ -157,6 +161,8 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
     state = OLD_LOGIN_DISABLED if decision.way == RESTORE and inputs.let_in.failed else decision.way
     outcome = messages.describe_left(state, context.nodes, inputs.offline, list_restore_results(inputs))
     outcome.turns_back, outcome.nodes_down = decision.turns_back, _describe_down_nodes(inputs, state)
+    if deserves_second_attempt(inputs, state):
+        outcome.second_attempt = f"{context.service}: {inputs.failure.found} The run has taken its steps again."
     try:
         if inputs.plan.todo == REPAIR_ONLINE and inputs.lock.succeeded:
             outcome.words = "no node was stopped or started"
@@ -233,9 +239,9 @@ def invalidate_instead(caller: StepModuleCaller, inputs: StepInput) -> Invalidat
 
 
 def unlock(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
-    """Release the failed run's lock on the service, before the automatic rollback begins.
+    """Release the failed run's lock on the service, before the automatic rollback or a second attempt begins.
 
-    The rollback takes it with a new epoch, which ends any late start.
+    That takes it with a new epoch, which ends any late start.
     """
     ending = build_ending(inputs.context, WAS_LEFT_HELD)
     return LockReleaseResult.from_registered(record_nodes(caller, inputs, ending, "released"))

@@ -20,6 +20,7 @@
       do: "{{ ansible_failed_result.do if timelock_is_refusal else none }}"
       cause: "{{ timelock_node_prefix ~ ansible_failed_result.cause if timelock_is_failed_start else none }}"
       cause_kind: "{{ ansible_failed_result.cause_kind if timelock_is_failed_start else none }}"
+      concerns: "{{ ansible_failed_result.concerns | default('') }}"
       # A failure without a code is not a refusal, and may have happened at any point.
       fate_unknown: "{{ ansible_failed_result.fate_unknown | default(ansible_failed_result.code is not defined) }}"
   vars:

@@ -34,7 +34,7 @@
       register: timelock_recovery
       when: timelock_is_coordinator
 
-# These two are in no block, whose condition and variables the steps of the rollback would inherit.
+# These are in no block, whose condition and variables the steps that they include would inherit.
 - name: Begin a rollback if no node serves
   ansible.builtin.set_fact:
     # The verdict needs these two even if the first step of the rollback fails.
@@ -48,3 +48,7 @@
 - name: Roll back, or undo the rename
   ansible.builtin.include_tasks: "{{ timelock_steps.files | first }}.yml"
   when: timelock_may_roll_back and timelock_needs_rollback
+
+- name: Take the steps again if a check only has to be repeated
+  ansible.builtin.include_tasks: failure/second_attempt.yml
+  when: timelock_needs_second_attempt and not timelock_steps_follow

@@ -33,6 +33,7 @@
 # It does not wait for the other services of its wave to start.
 - name: Restore the service if a step has failed
   ansible.builtin.include_tasks: failure/recover.yml
+  vars: {timelock_steps_follow: true}
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 

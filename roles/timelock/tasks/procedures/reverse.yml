@@ -24,6 +24,7 @@
 
 - name: Restore the service if a step has failed
   ansible.builtin.include_tasks: failure/recover.yml
+  vars: {timelock_steps_follow: true}
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 

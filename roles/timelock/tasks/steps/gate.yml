@@ -9,7 +9,8 @@
       {{ timelock_planned_procedure == timelock_procedure
          and hostvars['localhost'] | atlasdb.timelock.failed_services(
              timelock_first_plan.services, timelock_dropped, ansible_play_batch) | length
-             <= 'timelock_max_failed_services' | atlasdb.timelock.typed }}
+             <= 'timelock_max_failed_services' | atlasdb.timelock.typed
+         or timelock_second_attempt is defined }}
     timelock_has_failed: false
     timelock_steps: "{{ timelock_procedure | atlasdb.timelock.handover_steps }}"
     timelock_settings: "{{ timelock_settings }}"
