@@ -273,7 +273,7 @@ class Observations(NamedTuple):
     max_proof_age: float = 0.0
     servers: Sequence[str] = ()
     repairs: bool = False
-    """Whether the operator has asked for a repair."""
+    """Whether the operator has asked for a repair that brings a counter above all that a restore may have lost."""
     accept_identity: str | None = None
     """The operator's reason why a store that was restored or moved has lost nothing."""
 

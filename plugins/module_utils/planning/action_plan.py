@@ -33,7 +33,7 @@ REPAIRS = {
     RAISE: "raise the bound",
     FAST_FORWARD: "fast-forward the namespace",
     OPEN: "open the store",
-    ACCEPT: "record that the service is on TimeLock",
+    ACCEPT: "record the service as it is now",
 }
 """The values of timelock_repair_action, each with words that follow "to"."""
 

@@ -186,9 +186,11 @@ def _advise(service: ServiceFacts) -> str:
 def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool, asks_for_action: bool) -> list[Finding]:
     """Return a note on what points to a copy, where the store has no record, or one that may be the service's own."""
     document, is_closed = service.record.document, service.store.get("guarded")
+    otherwise = "no action is needed"
     if _has_recorded_run(service):
         if original := describe_original(document["identity"], service.store["identity"]):
             found = f"the database was restored or moved: the last run, for {document['service']}, used {original}"
+            otherwise = "record the move while the nodes serve: see 'The database was only moved' in the manual"
         elif has_only_new_nodes(service) and not any(_is_on_record(service, node) for node in service.nodes):
             found = "the last recorded run had none of the inventory's nodes"
         else:
@@ -197,6 +199,6 @@ def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool, asks_for_action: 
         found = f"the store is {'closed' if is_closed else 'invalidated'}, but has no record of a run that did that"
     else:
         return []
-    otherwise = "follow the other messages" if asks_for_action else "no action is needed"
+    otherwise = "follow the other messages" if asks_for_action else otherwise
     do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}. If not, {otherwise}"
     return [build_note(f"{found}. The database may be a copy from another installation, such as production. {do}")]

@@ -18,6 +18,7 @@ from ..gate.locking import begin
 from ..gate.numbers import covers, is_above
 from ..gate.reconcile import get_recorded_sources, get_trusted_entry
 from ..gate.recording import after_stop
+from ..identity import describe_original
 from ..node.files import switching
 from ..playbook_command import Variable
 from ..readings import Observations, Readings, StoreReading
@@ -26,7 +27,7 @@ from ..snapshot import NodeConfigSummary
 from ..sources import Sources, format_timelock_source, list_namespaces
 from ..stores.record import RunLockHolder
 from ..timelock.servers import is_same_cluster
-from .action_plan import MIGRATE, RUN_ACTIONS, ActionPlan
+from .action_plan import ACCEPT, MIGRATE, RUN_ACTIONS, ActionPlan
 from .nodes import HELD, TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
 from .service_record import StoredRunHistory
@@ -224,7 +225,9 @@ class ServiceFacts:
         """
         if action_plan.todo not in RUN_ACTIONS:
             return False
-        if self.is_restored_by(action_plan) or self.request.starts_only or self.request.repair_action:
+        if self.request.repair_action:
+            return self.request.repair_action == ACCEPT and self.serves_on_moved_store
+        if self.is_restored_by(action_plan) or self.request.starts_only:
             return False
         if self.state is ServiceState.MIGRATED and action_plan.todo == MIGRATE:
             return False  # All that is left to do is to bring nodes up on TimeLock.
@@ -232,6 +235,14 @@ class ServiceFacts:
             return True
         # Until a node may have used TimeLock, an abort brings the service back.
         return self.state is ServiceState.MIGRATING and not list_namespaces(self.sources.used)
+
+    @property
+    def serves_on_moved_store(self) -> bool:
+        """Whether a node serves, and the store is another than that of the last run, but has that run on record."""
+        recorded = self.record.document.get("identity")
+        if self.store_state is None or not recorded or self.store_reading.count_lost_runs(self.readings):
+            return False
+        return bool(describe_original(recorded, self.store["identity"])) and any(node.serves for node in self.nodes)
 
     def demand_proof(self, action_plan: ActionPlan, missing: Refusal) -> Findings:
         """Return the refusal for a ``missing`` proof if the run can wait. The operator's reason makes a note of it."""

@@ -28,7 +28,7 @@ from .next_advice import NextCommandAdvice
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .outputs.stops import describe_effect
 from .procedures import repair
-from .restored_backup import choose_repair
+from .restored_backup import choose_repair, has_move_to_record
 from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
 from .service import plan_service
 from .service_plan import ServicePlan
@@ -113,6 +113,8 @@ def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding
     has_way_on = advice.do and not advice.refusals and (service.record.has_unfinished_run or action == RAISE)
     if action is None or has_way_on:
         return advice
+    if action == ACCEPT and has_move_to_record(service) and plan.drifted:
+        return advice  # What has gone wrong since may show that it was no move.
     command, refusals = _plan_repair_command(service, action, findings)
     if action == ACCEPT or any(refusal["code"] == repair.UNSUITABLE for refusal in refusals):
         return advice._replace(repair=None if refusals else command)

@@ -17,6 +17,8 @@ from ..refusal import Refusal
 from ..sources import list_namespaces
 from .action_plan import ACCEPT, FAST_FORWARD, INVALIDATE, RAISE
 from .checks.closed_store import find_unrecorded_invalidation
+from .checks.wall_clock_checks import has_served_on_this_store
+from .copied_store import has_foreign_record, has_only_new_nodes
 from .facts import ServiceFacts
 from .nodes import HELD
 
@@ -131,6 +133,24 @@ def _lacks_only_record(service: ServiceFacts) -> bool:
     return any(node.serves_on_timelock for node in service.nodes)
 
 
+def has_move_to_record(service: ServiceFacts) -> bool:
+    """Return whether the service is seen to work on a database that has moved since its last run.
+
+    Once the nodes are down, nothing tells such a move from a restored backup. So it is recorded while they serve.
+    """
+    if not service.serves_on_moved_store or service.record.has_unfinished_run:
+        return False
+    has_same_names = service.record.document.get("service") == service.name and not has_only_new_nodes(service)
+    if has_foreign_record(service) and not has_same_names:
+        return False
+    if service.is_bound_invalidated:
+        is_as_recorded = service.all_configs_use_timelock and not find_unrecorded_invalidation(service)
+        return is_as_recorded and any(node.serves_on_timelock for node in service.nodes)
+    # A node that is older than the move may serve from a block that the store lacks. Its next write shows that.
+    has_written = any(node.serves and has_served_on_this_store(service, node) for node in service.readable_nodes)
+    return service.is_bound_live and is_embedded(service) and has_written
+
+
 def choose_repair(service: ServiceFacts) -> str | None:
     """Return the repair that the service needs; None if it needs none, or if only a person can tell."""
     if service.store_state is None or not service.readable_nodes or service.is_locked_by_live_run:
@@ -146,7 +166,8 @@ def choose_repair(service: ServiceFacts) -> str | None:
             return INVALIDATE
     if service.is_bound_invalidated and is_timelock_behind(service) and not service.required_repair_kind:
         return FAST_FORWARD
-    return ACCEPT if service.all_configs_use_timelock and find_unrecorded_invalidation(service) else None
+    was_invalidated_again = service.all_configs_use_timelock and find_unrecorded_invalidation(service)
+    return ACCEPT if was_invalidated_again or has_move_to_record(service) else None
 
 
 def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:

@@ -16,6 +16,7 @@ from ..gate.second_service import has_unexplained_block
 from ..gate.starts import list_nodes_that_may_run
 from ..identity import Identity
 from ..operations.timestamp_info import timestamp_info
+from ..planning.action_plan import ACCEPT
 from ..planning.checks.second_service import describe_strangers
 from ..proofs import SESSIONS, Guard, stamp_now
 from ..readings import SESSIONS_NOT_READ, BoundReading, NodeReading, Observations, SessionsReading, StoreReading
@@ -69,7 +70,7 @@ def collect_observations(
         accept_identity=context.accept_identity,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],
-        repairs=bool(context.repair_action),
+        repairs=context.repair_action not in (None, ACCEPT),
     )
 
 

@@ -22,7 +22,7 @@ from .coordinator import (
     read_store_sessions,
     release_service_lock,
 )
-from .permits import look_for_second_service, record_nodes
+from .permits import look_for_second_service, record_embedded_ending, record_nodes
 from .results import (
     BoundRaiseResult,
     FastForwardResult,
@@ -96,6 +96,8 @@ def repair_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseRes
     """Record where the repair has left the service, and release the lock."""
     action = inputs.plan.repair_action
     end = build_ending(inputs.context, REPAIRED)
+    if action == ACCEPT and inputs.plan.live:
+        return record_embedded_ending(caller, inputs, {**end, "unfinished": False}, inputs.plan.identity)
     if action == OPEN:
         end["closed"] = False
     elif action in (INVALIDATE, ACCEPT):

@@ -12,7 +12,7 @@ import re
 import pytest
 
 from histories.backups import CLOSING, NOT_CLOSING, RAISE, STATUS, back_up, follow_status, restore
-from histories.controller import simulating
+from histories.controller import Run, simulating
 from histories.history import Event, History
 from histories.known import ONE, THREE, TWO, Edit, killed
 from histories.mutants import edited
@@ -24,6 +24,7 @@ OFFERS_START = re.compile(r"On the host of|into service first|Then (re)?start")
 IS_OPEN = "the store is open, although the last run left it closed"
 MOVED = " -e timelock_accept_identity=moved"
 INVALIDATE = "repair.yml --limit orders -e timelock_repair_action=invalidate"
+ACCEPT = "repair.yml --limit orders -e timelock_repair_action=accept"
 ROLLED_BACK = ("migrate.yml", "reverse.yml")
 
 
@@ -123,6 +124,74 @@ def test_a_database_that_has_moved_whole_raises_an_alarm_only_while_no_node_serv
     screen = read_status(simulation, MOVED)
     assert not is_alarm(screen)
     assert f"On the host of {ONE}, {TWO}, {THREE}" in screen
+
+
+@pytest.mark.parametrize("is_rebuilt", [False, True], ids=["the same nodes", "rebuilt nodes"])
+@pytest.mark.parametrize("runs", [[CLOSING], ["migrate.yml"], ROLLED_BACK])
+def test_the_status_prints_a_repair_that_records_a_move_without_an_outage(runs, is_rebuilt):
+    simulation = after(*runs)
+    world = simulation.world
+    move_database(simulation)
+    for name in (ONE, TWO, THREE) if is_rebuilt else ():
+        simulation.happen(Event("rebuild", name))
+    world.pass_time(120)
+    assert ACCEPT in read_status(simulation) and "no action is needed" not in simulation.screen.text
+    clients, store = [host.client for host in world.hosts], (world.store, world.bound)
+
+    simulation.type(ACCEPT)
+    assert [host.client for host in world.hosts] == clients and (world.store, world.bound) == store
+    assert "moved" not in read_status(simulation)
+    epoch = world.record.epoch
+    simulation.type(ACCEPT)
+    assert world.record.epoch == epoch
+
+    stop(simulation)
+    assert not is_alarm(read_status(simulation))
+    assert follow_status(simulation) == ["resume.yml --limit orders"] * (runs == ["migrate.yml"])
+
+
+@pytest.mark.parametrize("is_backup_from_before", [True, False])
+def test_a_restore_after_a_recorded_move_raises_the_alarm(is_backup_from_before):
+    simulation = after(CLOSING)
+    before = back_up(simulation.world)
+    move_database(simulation)
+    simulation.world.pass_time(120)
+    simulation.type(ACCEPT)
+    assert not simulation.screen.refused
+    restore(simulation, {DUMP: before if is_backup_from_before else back_up(simulation.world)})
+    assert is_alarm(read_status(simulation)) and ACCEPT not in simulation.screen.text
+    simulation.type(ACCEPT)
+    assert simulation.screen.refused == ("repair-unsuitable",)
+
+
+@pytest.mark.parametrize("has_punched_since", [False, True])
+def test_a_restore_under_serving_nodes_is_not_recorded_as_a_move(has_punched_since):
+    simulation = after(CLOSING)
+    world = simulation.world
+    backup = back_up(world)
+    simulation.happen(Event("use_up_block"))
+    world.pass_time(3600)
+    restore_part(world, DUMP, backup)
+    if has_punched_since:
+        world.pass_time(120)
+    assert ACCEPT not in read_status(simulation)
+    simulation.type(ACCEPT)
+    assert simulation.screen.refused == ("repair-unsuitable",)
+
+
+def test_the_gate_lets_no_repair_record_a_move_once_the_nodes_are_down():
+    simulation = after(CLOSING)
+    world = simulation.world
+    move_database(simulation)
+    stop(simulation)
+    recorded = world.record
+    plan = "planning/procedures/repair.py"
+    is_blind = Edit(plan, "why := _explain_why_unsuitable(service)")
+    with edited([is_blind, Edit(plan, " or backup.has_move_to_record(service),", " or True,")]):
+        run = Run(world, {"timelock_repair_action": "accept"}, lambda _run: None)
+        run.play("repair.yml")
+    assert [refusal.code for _step, refusal in run.refused_by_gate] == ["bound-below-record"]
+    assert world.record is recorded
 
 
 def test_a_run_beside_serving_nodes_settles_a_move_for_good():

@@ -20,6 +20,8 @@ from ..nodes import HELD
 from ..service_state import ServiceState
 from .client_migration import AUTOMATED, unsuitable
 
+INVALIDATED_AFTER_ROLLBACK = "invalidated-after-rollback"
+
 _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
 _OPENED_NOTE = (
@@ -161,4 +163,4 @@ def find_unrecorded_invalidation(service: ServiceFacts) -> list[Refusal]:
         f"The store of {service.name} was invalidated after its rollback, but not by a recorded run. If a node did "
         "that while embedded nodes served, timestamps went back."
     )
-    return [Refusal("invalidated-after-rollback", found)]
+    return [Refusal(INVALIDATED_AFTER_ROLLBACK, found)]

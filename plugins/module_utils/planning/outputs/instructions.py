@@ -14,9 +14,10 @@ from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, Variable, format_command
 from ...refusal import TAKE_OVER_OPTION
 from ..action_plan import ACCEPT, RAISE, REPAIRS
+from ..checks.closed_store import INVALIDATED_AFTER_ROLLBACK
 from ..checks.jumps import BOTH_SIDES
 from ..grouping import group_by_text
-from ..next_advice import STATUS_COMMAND, NextCommandAdvice
+from ..next_advice import STATUS_COMMAND
 from ..next_command import CONFIRMED_DOWN_OPTION, HIGHEST_ISSUED_OPTION, NUMBER_PLACEHOLDER, REPAIR_OPTION
 from ..node_state import get_node_states
 from ..service_plan import ServicePlan
@@ -82,8 +83,8 @@ def list_instructions(service: ServicePlan, way_out: WayOut, after_failure: bool
     if way_out.otherwise:
         alternatives.append(Instruction(_describe_alternative(way_out.otherwise, service), way_out.otherwise))
     if advice.repair:
-        repair = Instruction(_describe_repair(advice.repair, advice), advice.repair)
-        if advice.do in (None, advice.repair):
+        repair = Instruction(_describe_repair(advice.repair, service), advice.repair)
+        if advice.do in (None, advice.repair) and not way_out.start:
             return [repair, *alternatives]
         alternatives.append(repair)
     if way_out.start:
@@ -145,9 +146,12 @@ def _list_starts_by_hand(service: ServicePlan, nodes: Sequence[str]) -> list[Ins
     ]
 
 
-def _describe_repair(command: PlaybookCommand, advice: NextCommandAdvice) -> str:
+def _describe_repair(command: PlaybookCommand, service: ServicePlan) -> str:
     """Return the purpose of a repair's ``command``, after all that the operator vouches for by typing it."""
     action = str(command.get_value(REPAIR_OPTION))
+    codes = [finding["code"] for finding in service.refusals_and_drift_findings]
+    if action == ACCEPT and INVALIDATED_AFTER_ROLLBACK not in codes:
+        return "If its database has moved with every commit, and is no copy: to record that without an outage"
     first = []
     if action == ACCEPT:
         first.append("check that no embedded node has served beside one on TimeLock")
@@ -159,7 +163,7 @@ def _describe_repair(command: PlaybookCommand, advice: NextCommandAdvice) -> str
     goal = REPAIRS[action]
     if action == RAISE:
         goal += " (this stops every node)"
-    if advice.refusals:
+    if service.next.refusals:
         goal += " once that is fixed"
     if not first:
         return f"To {goal}"

@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...bound import out_of_range, parse_number
 from ...findings import build_accepted_risk_note, build_note
 from ...gate.numbers import covers
+from ...gate.restores import find_sign_of_restore
 from ...gate.starts import check_one_source
 from ...refusal import Refusal
 from ...sources import EMBEDDED, format_timelock_source, list_namespaces
@@ -33,6 +34,7 @@ from ..action_plan import (
 from ..checks import configuration_checks, election_checks, jumps, record_checks, second_service, store_checks
 from ..checks.closed_store import find_unrecorded_invalidation
 from ..checks.manual_migration import CONFIRM_ADVICE, refuse_nodes_never_seen_running
+from ..checks.store_in_use import check_store_is_in_use
 from ..checks.timestamp_source_checks import RESTART_ADVICE
 from ..copied_store import may_have_record_of_original
 from ..facts import Findings, ServiceFacts
@@ -46,6 +48,7 @@ _NAME_NUMBER = (
     "Set timelock_highest_issued to a number that no timestamp exceeds: see 'A safe number' in the manual."
     f" {jumps.BOTH_SIDES}"
 )
+_NO_NAMESPACE: RecordedRunState = {"namespace": "", "servers": [], "renamed_from": None, "rename_to": None}
 
 
 def _get_named_number(service: ServiceFacts) -> int:
@@ -63,8 +66,12 @@ def _is_needed(service: ServiceFacts) -> bool:
         INVALIDATE: backup.lacks_invalidation(service),
         FAST_FORWARD: backup.is_timelock_behind(service, named),
         OPEN: store.is_closed,
-        ACCEPT: bool(find_unrecorded_invalidation(service)),
+        ACCEPT: bool(find_unrecorded_invalidation(service)) or backup.has_move_to_record(service),
     }[str(service.request.repair_action)]
+
+
+def _records_move(service: ServiceFacts) -> bool:
+    return service.request.repair_action == ACCEPT and backup.has_move_to_record(service)
 
 
 def plan_actions(service: ServiceFacts) -> ActionPlan:
@@ -100,7 +107,8 @@ def _explain_why_unsuitable(service: ServiceFacts) -> str | None:
         return "a node has a file for TimeLock"
     if action in (RAISE, OPEN) and list_namespaces(service.sources.used):
         return "it has moved to TimeLock, and only a rollback takes it back"
-    if action in (INVALIDATE, ACCEPT) and not service.all_configs_use_timelock:
+    is_for_timelock = action == INVALIDATE or (action == ACCEPT and service.is_bound_invalidated)
+    if is_for_timelock and not service.all_configs_use_timelock:
         return "not every node has a file for TimeLock"
     if action == FAST_FORWARD and not service.is_bound_invalidated:
         return "its store is not invalidated"
@@ -110,6 +118,8 @@ def _explain_why_unsuitable(service: ServiceFacts) -> str | None:
         return "a run has closed its store, and only a migration takes it to TimeLock"
     if due not in (None, ACCEPT, action) and action != RAISE:
         return f"the repair that it needs is to {REPAIRS[str(due)]}"
+    if action == ACCEPT and not _is_needed(service) and find_sign_of_restore(service.store_reading, service.readings):
+        return "its store may be from a backup, and no node is seen to work on it"
     is_mixed = backup.count_lost_runs(service) and action == FAST_FORWARD and not service.all_configs_use_timelock
     return "its store is an older copy, and not every node has a file for TimeLock" if is_mixed else None
 
@@ -170,6 +180,8 @@ def _check_namespace_is_own(service: ServiceFacts) -> Findings:
         return []  # Nobody has it yet.
     if is_on_own_namespace(service):
         return []
+    if _records_move(service):
+        return []  # The nodes serve on it, and no refusal takes it from them.
     # A fast-forward records no namespace. And the original's would be above every timestamp in a copy of its store.
     if action == FAST_FORWARD and backup.is_timelock_behind(service) and not may_have_record_of_original(service):
         return []
@@ -205,6 +217,9 @@ def check_repair(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
         return [Refusal(code, store["reason"])]
     if why := _explain_why_unsuitable(service):
         return [Refusal(UNSUITABLE, f"The run does not {REPAIRS[action]} for {service.name}: {why}.")]
+    if action == ACCEPT and service.is_bound_live and action_plan.todo != LEFT_ALONE:
+        # The move of an embedded service's database needs no number, and so no TimeLock.
+        return [*_check_nodes_on_record(service, action_plan), build_note(f"the repair is to {REPAIRS[action]}")]
     fresh = service.timelock.fresh.get(service.namespace)
     unread = [*service.timelock.refusals, *([fresh] if isinstance(fresh, Refusal) else [])]
     if unread and not (action == RAISE and _get_named_number(service)):
@@ -232,13 +247,16 @@ def _claim_namespace(service: ServiceFacts) -> RecordedRunState:
         return claim  # The repair's number is above its counter, and the service may migrate to it again.
     if may_have_record_of_original(service):
         # The raise makes the record this installation's, so the original's namespace must not stay in it.
-        return {"namespace": "", "servers": [], "renamed_from": None, "rename_to": None}
+        return _NO_NAMESPACE
     return {}
 
 
 def _build_intent(service: ServiceFacts, plan: ServicePlan) -> RecordedRunState:
     """Return what the repair records with its lock. If it dies, no later run starts a node below its number."""
     action = service.request.repair_action
+    if action == ACCEPT and service.is_bound_live:
+        # This makes the record this installation's, so an original's namespace must not stay in it.
+        return {"identity": plan.identity, **(_NO_NAMESPACE if may_have_record_of_original(service) else {})}
     intent: RecordedRunState = {} if action == OPEN else {"numbers": {"repair": str(_choose_number(service))}}
     if action in (OPEN, FAST_FORWARD):
         return intent
@@ -269,6 +287,7 @@ def complete_plan(plan: ServicePlan, service: ServiceFacts) -> ServicePlan:
 CHECKS = (
     store_checks.check_store_was_read,
     check_repair,
+    check_store_is_in_use,
     configuration_checks.check_node_configs_agree,
     configuration_checks.check_same_timelock,
     store_checks.check_login_rights,

@@ -72,10 +72,8 @@ def deserves_second_attempt(inputs: StepInput, way: str) -> bool:
 
     That is what resume.yml would do, with a new lock and all checks. A sign of another client rules it out.
     """
-    if inputs.context.second_attempt or inputs.decision.turns_back:
-        return False
     has_other_cause = way in (UNTOUCHED, RESTORE, HAS_SECOND_SERVICE, NODE_MAY_USE_OTHER_SOURCE)
-    return inputs.failure.concerns == REPEATABLE and not has_other_cause
+    return inputs.failure.concerns == REPEATABLE and not (has_other_cause or inputs.context.second_attempt)
 
 
 def should_roll_back(inputs: StepInput, sources: Sources) -> bool:

@@ -100,11 +100,11 @@ def _ask_gate(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     way = name_recovery(refusal, context.procedure, reading.record)
     if refusal and refusal.concerns == UNKNOWN_CLIENT:
         record_nodes(caller, inputs, {}, seen=seen)  # A later check may see less.
-    is_past_return = way in (FORWARD_ONLY, MAY_MIGRATE_ITSELF, HALF_RENAMED)
+    may_roll_back = way in (FORWARD_ONLY, MAY_MIGRATE_ITSELF, HALF_RENAMED) and not deserves_second_attempt(inputs, way)
     bound = find_first_reading(reading, seen) if seen.sessions != SESSIONS_NOT_READ else None
     return RecoveryDecision(
         way=way,
-        turns_back=is_past_return and should_roll_back(inputs, sources),
+        turns_back=may_roll_back and should_roll_back(inputs, sources),
         bound_read=bound._asdict() if bound else None,
     )
 

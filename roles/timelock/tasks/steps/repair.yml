@@ -10,7 +10,7 @@
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_forwarded
-      when: timelock_planned.repair_action != 'open'
+      when: timelock_planned.repair_action == 'invalidate' or not timelock_planned.live
 
     - name: Invalidate the store again
       atlasdb.timelock.handover_step:

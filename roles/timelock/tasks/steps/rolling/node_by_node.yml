@@ -4,6 +4,12 @@
 ---
 - name: Restart the nodes one at a time
   block:
+    # If no node serves, only a check from after the lock shows that no other client has the bound's last block.
+    - name: Check the store's hosts
+      ansible.builtin.include_tasks: plan/probe_store_hosts.yml
+      vars: {timelock_store_wait: 0}
+      when: timelock_rehearsal is truthy and timelock_settings.view.kind == 'hosts' and timelock_context.plan.down
+
     - name: Restart each node in turn
       ansible.builtin.include_tasks: steps/rolling/turn.yml
       loop: "{{ range(timelock_context.plan.turns | length) | list }}"
