@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Takes the inventory's services through a migration up to its point of no return, and restores them. Nothing is
-# invalidated, and TimeLock is left alone. With -e timelock_rehearse_rolling=true one node is down at a time.
+# invalidated, or fast-forwarded. With -e timelock_rehearse_rolling=true one node is down at a time.
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
   vars:

@@ -37,6 +37,7 @@ PAGES = {
     "Somebody restored a backup": "repairs.md",
     "Status says wrong": "wrong-state.md",
     "Subscribers": "replication.md",
+    "The database was only moved": "repairs.md",
     "The store is a copy": "repairs.md",
     "The store was invalidated after a rollback": "closed-store.md",
     "The store was replaced": "repairs.md",

@@ -91,8 +91,6 @@ def _prepare_outage(caller: StepModuleCaller, inputs: StepInput, intent: Prepare
     """Record the intent of a run that stops the service, and run the preflight checks on the store and TimeLock.
 
     TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
-
-    A rehearsal asks TimeLock nothing, and so claims no namespace.
     """
     context, plan = inputs.context, inputs.plan
     # The fence would hide a second timestamp service, so the gate notes one now.
@@ -103,7 +101,7 @@ def _prepare_outage(caller: StepModuleCaller, inputs: StepInput, intent: Prepare
     intent.document = record_nodes(caller, inputs, changes, seen=seen)["document"]
     if context.procedure.changes_bound:
         _run_store_preflight(caller, context)
-    if plan.rehearsal:
+    if not _claims_namespace(plan):
         return
     if plan.highest_issued is None:
         answer = query_timelock(caller, context, context.left_namespace)
@@ -113,6 +111,14 @@ def _prepare_outage(caller: StepModuleCaller, inputs: StepInput, intent: Prepare
         intent.idle = extend_idle_period(context, answer).as_dict()
     if context.procedure.enters_new_namespace:
         query_timelock(caller, context)
+
+
+def _claims_namespace(plan: ServicePlan) -> bool:
+    """Return whether the run records the namespace, and asks for it. Only that shows whether TimeLock can create it.
+
+    A resumed rehearsal starts its nodes whatever TimeLock does, and that of a copy must not take the original's name.
+    """
+    return not (plan.rehearsal and (plan.resuming or plan.drops_namespace))
 
 
 def _run_store_preflight(caller: StepModuleCaller, context: ServiceContext) -> None:
@@ -144,8 +150,8 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
     """Return the fields that mark a run as begun in the service's record, with what it intends to do."""
     plan = context.plan
     claimed: RecordedRunState = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
-    if plan.rehearsal:
-        # It claims no namespace. But it makes a copied record this installation's, so the original's must not stay.
+    if not _claims_namespace(plan):
+        # It makes a copied record this installation's, so the original's must not stay.
         claimed = {"namespace": "", "servers": []} if plan.drops_namespace else {}
     skipped = StoredRunHistory(plan.record or {}).skipped_ranges
     if plan.closes_store and not skipped:  # A node that waits on the closed store counts in a new namespace.

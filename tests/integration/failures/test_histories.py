@@ -95,7 +95,10 @@ def test_a_health_url_with_a_wrong_port_costs_the_restart_of_one_node(monkeypatc
 
 
 @pytest.mark.parametrize("is_plan_obeyed", [True, False], ids=["the plan", "the gate"])
-def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_elsewhere(is_plan_obeyed, monkeypatch):
+@pytest.mark.parametrize(("has_namespace", "advice"), [(False, "Leave running nodes alone"), (True, "Stop it")])
+def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_elsewhere(
+    is_plan_obeyed, has_namespace, advice, monkeypatch
+):
     describe = Machine.describe
 
     def describe_with_another_host(machine, *look):
@@ -106,9 +109,11 @@ def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_el
     world = simulation.world
     for host in world.hosts:
         world.write(host, CONFIG, world.chart["orders"])
+    if not has_namespace:
+        world.namespaces.clear()
     monkeypatch.setattr(Machine, "describe", describe_with_another_host)
     simulation.type("status.yml")
-    assert "Leave running nodes alone" in simulation.screen.text and "repair.yml" not in simulation.screen.text
+    assert advice in simulation.screen.text and "repair.yml" not in simulation.screen.text
 
     if not is_plan_obeyed:
         monkeypatch.setattr(service, "_once", lambda _findings: [])

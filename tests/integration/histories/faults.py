@@ -606,6 +606,11 @@ def start_stray_on_timelock(world, _host, _run):
     world.start(world.stray, is_idle=True)
 
 
+@fault("a job starts from a copy of the file for TimeLock while the nodes are down, and idles", 0, INSIDE)
+def start_stray_in_outage(world, host, run):
+    start_stray_on_timelock(world, host, run)
+
+
 @fault("that job ends", 5, when=lambda world, *_: world.stray.client)
 def stop_stray(world, _host, _run):
     world.stray.client = None

@@ -196,7 +196,7 @@ class Simulation:
         self._check_record_forgets_none(on_record)
         if not self._are_words_judged:
             return
-        only_looks = self.screen.refused or text.startswith((*_READ_ONLY, "rehearse.yml"))
+        only_looks = self.screen.refused or text.startswith(_READ_ONLY)
         if only_looks and set(world.namespaces) != namespaces and not self.history.entries[-1].events:
             raise Violation("a run that only looks at TimeLock has made a namespace")
         if self.screen.text and not text.startswith("status.yml"):

@@ -82,11 +82,11 @@ def test_a_timelock_that_may_issue_a_timestamp_twice_needs_a_safe_version_in_the
         assert planned.ok, planned.tail
 
 
-def _refused_before_the_stop(services: Fleet, *arguments: str) -> list[str]:
-    """The codes with which migrate.yml refuses after the plan, the service having run all the time."""
+def _refused_before_the_stop(services: Fleet, *arguments: str, playbook: str = "migrate.yml") -> list[str]:
+    """The codes with which the ``playbook`` refuses after the plan, the service having run all the time."""
     ((service,), (node,)) = services.services, services.nodes
     process, before = node.process(), services.look_at(service)
-    run = services.play("migrate.yml", *arguments)
+    run = services.play(playbook, *arguments)
     assert not run.ok
     assert run.begun() == ["prepare"], run.tail
     assert node.process() == process
@@ -104,10 +104,11 @@ def test_a_timelock_without_a_leader_is_refused_before_anything_stops(one):
 
 @pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-client-limit")
-def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_stops(one, tmp_path):
+@pytest.mark.parametrize("playbook", ["rehearse.yml", "migrate.yml"])
+def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_stops(one, tmp_path, playbook):
     with Cluster(tmp_path / "full", max_clients=1) as full:
         full.wake("somebody")
-        assert "timelock-client-limit" in _refused_before_the_stop(one, *_servers(full.urls))
+        assert "timelock-client-limit" in _refused_before_the_stop(one, *_servers(full.urls), playbook=playbook)
 
 
 @pytest.mark.long("faults")

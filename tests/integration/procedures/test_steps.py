@@ -211,8 +211,15 @@ def test_the_intent_is_on_record_before_timelock_hears_of_the_namespace(world):
     assert on_record(world, "unfinished", "namespace", "nodes") == (True, "orders", NODES)
 
 
-def test_a_rehearsal_asks_timelock_nothing_and_claims_no_namespace(world):
-    Run(world, "rehearse").until()
+def test_a_rehearsal_has_timelock_create_its_namespace_before_any_node_stops(world):
+    begun(world, "rehearse", "read")
+    assert world.counters == {"orders": 1} and on_record(world, "namespace") == ("orders",)
+
+
+def test_a_resumed_rehearsal_asks_timelock_nothing_and_claims_no_namespace(world):
+    run = Run(world, "rehearse")
+    run.plan["resuming"] = True
+    run.until()
     assert not world.counters and on_record(world, "namespace") == (None,)
 
 

@@ -6,7 +6,7 @@
 - name: (1/8) End the failed attempt
   ansible.builtin.include_tasks: rollback/end_first_attempt.yml
   vars: {timelock_step: give_up}
-  when: timelock_can_continue and not timelock_is_rolling_back
+  when: timelock_can_continue and (not timelock_is_rolling_back)
 
 - name: (2/8) Prepare the rollback
   ansible.builtin.include_tasks: steps/prepare.yml

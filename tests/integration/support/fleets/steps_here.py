@@ -156,7 +156,7 @@ class _TimeLock:
         self._counters, self.urls, self.leader = counters, urls, urls[0]
 
     def nodes(self) -> list:
-        return [{"url": self.leader, "code": None, "is_leader": True, "clock_ahead": None}]
+        return [{"url": self.leader, "code": None, "is_leader": True, "clock_ahead": None, "uuid": "1"}]
 
     def namespaces(self) -> list:
         return list(self._counters)

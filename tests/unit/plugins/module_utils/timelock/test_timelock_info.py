@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import functools
+import uuid
 
+import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import timelock_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import common_options
@@ -64,6 +66,21 @@ def test_a_namespace_that_moved_or_whose_leader_changed_was_not_quiet(cluster):
     assert "took 1 timestamps" in moved["found"]
     other = {**taken(cluster), "leader": cluster.urls[1]}
     assert f"from {cluster.urls[1]} to {cluster.urls[0]}" in taken(cluster, quiet_since=other)["found"]
+
+
+@pytest.mark.parametrize("mishap", ["a new leader", "a restart", "a lost answer", None])
+def test_only_a_gap_that_needs_no_client_makes_a_watch_repeatable(cluster, mishap):
+    earlier = taken(cluster)
+    cluster.highest["orders"] += 0 if mishap == "a lost answer" else 1
+    if mishap == "a new leader":
+        cluster.leader = 1
+    elif mishap == "a restart":
+        cluster.uuids[0] = str(uuid.uuid4())
+    elif mishap == "a lost answer":
+        proper = functools.partial(cluster.proper, 0)
+        cluster.script(0, "fresh-timestamp", lambda target: proper(target) and LOST, proper)
+    later = taken(cluster, quiet_since=earlier)
+    assert (later["code"], later.get("concerns")) == ("timelock-not-quiet", mishap and "repeatable")
 
 
 def test_a_namespace_moves_when_somebody_else_takes_a_timestamp_and_not_by_our_own(cluster, took):
