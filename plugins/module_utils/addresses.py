@@ -42,11 +42,16 @@ def leads_to_server(local: str, addresses: Container[str], listening: Container[
 
 def addresses_of(host: str) -> list:
     """The addresses that this machine resolves ``host`` (a name or an address) to; empty if it does not resolve."""
+    return sorted(resolve_in_order(host))
+
+
+def resolve_in_order(host: str) -> list[str]:
+    """Return the addresses of ``host`` in the order of this machine's resolver."""
     try:
         answers = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError):
         return []
-    return sorted({spelled(answer[4][0].split("%")[0]) for answer in answers})
+    return list(dict.fromkeys(spelled(str(answer[4][0]).split("%")[0]) for answer in answers))
 
 
 class AddressSet:

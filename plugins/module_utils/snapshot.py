@@ -441,6 +441,8 @@ class ServicePostgresSettings(TypedDict):
     database: str | None  # The database, or a pooler's name for it.
     application: str  # How the application name of its sessions begins.
     sslmode: str | None  # As its driver has it.
+    names_sslmode: bool  # Whether that is set, and is not the default of a recent driver. [2.0.0]
+    session_settings: dict[str, str]  # Those of its file with which the driver begins a session. [2.0.0]
     password_guards: list[str]  # The settings that verify the server, and that a trial lacks. [2.0.0]
     ca_path: str | None  # The authority that it trusts.
     shows_certificate: bool  # Whether it has a client certificate.

@@ -16,8 +16,8 @@ description:
   - Writes nothing. Uses nothing but Python's standard library, and needs no rights.
 options:
   servers:
-    description: The servers, each as V(host:port) or V([v6]:port). Every address of each is tried, until one
-      rejects the password.
+    description: The servers, each as V(host:port) or V([v6]:port). Of each name, the address that the JDBC driver takes
+      is tried. If that gives a writable session, so are the others, until one rejects the password.
     type: list
     elements: str
     required: true
@@ -51,6 +51,12 @@ options:
     type: str
     default: atlasdb.timelock
     version_added: 1.0.0
+  session_settings:
+    description: Further parameters with which the JDBC driver begins a session, such as C(search_path). A pooler may
+      reject them.
+    type: dict
+    default: {}
+    version_added: 2.0.0
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 attributes:
   platform:

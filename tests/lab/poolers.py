@@ -50,7 +50,7 @@ defaults
     timeout client 1h
     timeout server 1h
 listen postgres
-    bind 127.0.0.1:{port}
+    bind 127.0.0.1:{port}{more}
     server primary 127.0.0.1:{to}
 """
 
@@ -88,11 +88,11 @@ def pgbouncer(to: int, logins: dict[str, str], mode: str, more: str) -> Iterator
 
 
 @contextlib.contextmanager
-def haproxy(to: int) -> Iterator[int]:
-    """The port of one that passes each connection on to the port `to`."""
-    port = ports.free_port()
+def haproxy(to: int, also_at: str | None = None) -> Iterator[int]:
+    """The port of one that passes each connection on to the port `to`. At the address `also_at` it has that port."""
+    port, more = ports.free_port(), f",{also_at}:{to}" if also_at else ""
     with _folder() as folder:
-        (folder / "haproxy.cfg").write_text(_HAPROXY.format(port=port, to=to))
+        (folder / "haproxy.cfg").write_text(_HAPROXY.format(port=port, to=to, more=more))
         with running([str(program("haproxy")), "-db", "-f", str(folder / "haproxy.cfg")], port, folder):
             yield port
 

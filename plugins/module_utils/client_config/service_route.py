@@ -21,7 +21,9 @@ DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver"
 _APPLICATION_NAME_KEY = "ApplicationName"
 _MAX_NAME_LENGTH = 63
 _CHOOSE_SERVER = ("loadBalanceHosts", "targetServerType")
-_REPRODUCED_PARAMETERS = ("currentSchema", "password", "ssl", "sslmode", "sslrootcert", "targetServerType", "user")
+_SESSION_SETTINGS = {"currentSchema": "search_path", "options": "options"}
+"""The parameters that the driver sends in its first message, with their names there."""
+_REPRODUCED_PARAMETERS = (*_SESSION_SETTINGS, "password", "ssl", "sslmode", "sslrootcert", "targetServerType", "user")
 """The parameters that the trial of a start follows as the driver does."""
 
 
@@ -49,6 +51,10 @@ def read_service_postgres_settings(
         database=get_resolved_text(settings.get("user") if settings.database is None else settings.database),
         application=DEFAULT_APPLICATION_NAME if name is None else _cut_name_at_placeholder(name),
         sslmode=mode and mode.lower(),
+        names_sslmode=settings.get("sslmode") is not None,
+        session_settings={
+            sent: value for key, sent in _SESSION_SETTINGS.items() if (value := get_resolved_text(settings.get(key)))
+        },
         ca_path=get_resolved_text(settings.get("sslrootcert")),
         shows_certificate=settings.get("sslcert") is not None,
         takes_first_server=not (seeks_primary(settings, version) or {*_CHOOSE_SERVER} & {*settings.names}),
@@ -67,7 +73,9 @@ def list_unreproduced_settings(connection: Mapping, settings: DriverSettings) ->
     if str(settings.get("sslfactory")).endswith(".LibPQFactory"):
         names.discard("sslfactory")
     names |= {
-        name for name in ("ssl", "sslrootcert") if settings.get(name) and not get_resolved_text(settings.get(name))
+        name
+        for name in ("options", "ssl", "sslrootcert")
+        if settings.get(name) and not get_resolved_text(settings.get(name))
     }
     driver = connection.get("driverClass")
     if isinstance(driver, Scalar) and driver.value != DRIVER:

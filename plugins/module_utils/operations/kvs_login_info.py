@@ -13,6 +13,7 @@ from ..addresses import split
 from ..arguments import Kvs
 from ..client_config.known_keys import URL_ONLY_PARAMETERS
 from ..client_config.reading import TIMELOCK
+from ..client_config.versions import parse_version
 from ..failure_reason import describe_failure
 from ..node.postgres.login_check import build_untested_result
 from ..run.operation import Result
@@ -22,6 +23,11 @@ from ..stores.postgres.parameters import parse_kvs_hosts
 PASSWORD_PLUGIN = "authenticationPluginClassName"
 _REPLACE_LOGIN_OR_ADDRESS = (PASSWORD_PLUGIN, "driverClass", "socketFactory", *URL_ONLY_PARAMETERS)
 """With these the file's password or address may be a dummy. Sending it could lock the account, or disclose it."""
+_DEFAULT_SSLMODE_SINCE = (42, 2, 5)
+"""Without an sslmode, an older driver uses TLS only with ``ssl``, and then trusts the JVM's authorities."""
+_OPTIONS_SINCE = (42, 2, 6)
+_NO_FLOAT_DIGITS_SINCE = (42, 7, 5)
+"""An older driver begins each session with extra_float_digits, which PgBouncer rejects by default."""
 
 
 def check_login_from_node(
@@ -54,8 +60,9 @@ def try_login_by_route(
         return build_untested_result("its connection settings are encrypted or have placeholders")
     kvs = cast(Kvs, facts["kvs"])
     database = route["database"] or kvs["database"]
-    process, tls = facts["probe"]["process"], {"sslmode": route["sslmode"], "ca_path": route["ca_path"]}
-    result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
+    process, jars = facts["probe"]["process"], facts["probe"].get("atlasdb_version")
+    of_driver = _imitate_driver(route, jars.get("postgres_driver") if jars else None)
+    result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **of_driver})
     if "sessions" not in result:
         return build_untested_result(describe_failure(result).rstrip("."))
     # An address that the controller does not use may lead each node to another server, such as its own pooler.
@@ -69,6 +76,22 @@ def try_login_by_route(
         "sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear,
         "unreached": result["unreached"], "wrong_password": result["wrong_password"],
     }  # fmt: skip
+
+
+def _imitate_driver(route: ServicePostgresSettings, version: str | None) -> Result:
+    """Return the options of kvs_login_info that depend on the JDBC driver. Without a ``version`` it is a recent one."""
+
+    def is_before(release: tuple[int, ...]) -> bool:
+        return version is not None and parse_version(version) < release
+
+    sslmode, ca_path, settings = route["sslmode"], route["ca_path"], dict(route["session_settings"])
+    if is_before(_DEFAULT_SSLMODE_SINCE) and not route["names_sslmode"]:
+        sslmode, ca_path = "disable" if sslmode == "prefer" else sslmode, None
+    if is_before(_OPTIONS_SINCE):
+        settings.pop("options", None)
+    if is_before(_NO_FLOAT_DIGITS_SINCE):
+        settings["extra_float_digits"] = "2"
+    return {"sslmode": sslmode, "ca_path": ca_path, "session_settings": settings}
 
 
 def _list_database_servers(route: ServicePostgresSettings, sockets: list[SocketEndpoints]) -> list[str]:

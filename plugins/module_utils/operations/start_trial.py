@@ -52,12 +52,18 @@ def try_starts(
         tried["planned"] = tried["present"]
     elif not is_new_login:
         tried["planned"] = _try_login(facts, planned, calls, unchecked)
+    elif planned.way == present.way and _has_reached_no_server(tried["present"]):
+        tried["planned"] = tried["present"]  # Another login would get no further.
     before = _try_start(facts, present, tried["present"], calls)
     is_same = planned.start_needs == present.start_needs and tried.get("planned") is tried["present"]
     after = before if is_same else _try_start(facts, planned, tried.get("planned"), calls)
     logins = {"present": present.start_needs.login, "planned": planned.start_needs.login}
     left = [{**login, "files": name} for name, result in tried.items() if not result and (login := logins[name])]
     return {"present": before, "planned": after}, left
+
+
+def _has_reached_no_server(tried: LoginTestResult | None) -> bool:
+    return bool(tried and tried["unreached"] and not tried["sessions"] and not tried["denied"])
 
 
 def _drop_stand_in_password(config: ClientConfig, facts: NodeSnapshot, params: Mapping[str, Any]) -> ClientConfig:

@@ -32,6 +32,7 @@ DecodedCertificate = Mapping[str, Any]
 
 _VERIFY_CODES = {"certificate is not yet valid": 9, "certificate has expired": 10}
 """OpenSSL's error codes (X509_V_ERR_*) for a certificate's dates, by message. Any other fault has the code 1."""
+OUT_OF_DATE_CODES = tuple(_VERIFY_CODES.values())
 
 _BROKEN_SIGNATURES = ("1.2.840.113549.1.1.2", "1.2.840.113549.1.1.3", "1.2.840.113549.1.1.4", "1.3.14.3.2.3")
 """The OIDs of the signature algorithms that are rejected: those with MD2, MD4 or MD5."""
@@ -68,26 +69,28 @@ def create_client_context(
 class _ChainCheckingSocket(ssl.SSLSocket):
     def do_handshake(self, block: bool = False) -> None:
         super().do_handshake(block)
-        _check_chain(self)
+        check_chain(self)
 
 
 class _ChainCheckingSslObject(ssl.SSLObject):
     def do_handshake(self) -> None:
         super().do_handshake()
-        _check_chain(self)
+        check_chain(self)
 
 
-def _check_chain(connection: Any) -> None:
+def check_chain(connection: Any) -> None:
     """Raise SSLCertVerificationError, as OpenSSL does, if a certificate in the peer's chain is out of date or weak.
 
-    The last certificate is the trusted one.
+    The last certificate is the trusted one. An older Python shows only the peer's own, which counts as not trusted.
     """
-    chain = connection._sslobj.get_verified_chain()  # public from Python 3.13 on
-    for link in chain:
+    if sys.version_info >= (3, 10):
+        chain = connection._sslobj.get_verified_chain()  # public from Python 3.13 on
+        links = [(ssl.PEM_cert_to_DER_cert(link.public_bytes()), link.get_info(), link is chain[-1]) for link in chain]
+    else:
+        links = [(connection.getpeercert(binary_form=True), connection.getpeercert(), False)]
+    for certificate, decoded, is_trusted in links:
         try:
-            fault = _find_certificate_fault(
-                ssl.PEM_cert_to_DER_cert(link.public_bytes()), link.get_info(), is_trusted=link is chain[-1]
-            )
+            fault = _find_certificate_fault(certificate, decoded, is_trusted)
         except (der.RejectedByJava, der.UnsupportedFormat, ValueError):
             fault = "certificate cannot be read"
         if fault:
@@ -97,9 +100,15 @@ def _check_chain(connection: Any) -> None:
             raise error
 
 
+def read_public_key(certificate: bytes) -> der.DerElement:
+    """Return a certificate's SubjectPublicKeyInfo. Raises RejectedByJava or UnsupportedFormat."""
+    signed = der.parse_only_element(certificate).read_sequence(3)[0]
+    return [field for field in signed.read_children() if field.tag == der.SEQUENCE][4]
+
+
 def _find_certificate_fault(certificate: bytes, decoded: DecodedCertificate, is_trusted: bool) -> str | None:
-    signed, signature, _value = der.parse_only_element(certificate).read_sequence(3)
-    identifier, key = [field for field in signed.read_children() if field.tag == der.SEQUENCE][4].read_sequence(2)
+    _signed, signature, _value = der.parse_only_element(certificate).read_sequence(3)
+    identifier, key = read_public_key(certificate).read_sequence(2)
     if _is_key_too_short(parse_algorithm_identifier(identifier)[0], key.read_bits()):
         return "certificate key too weak"
     if is_trusted:

@@ -13,6 +13,7 @@ import re
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlencode
@@ -31,7 +32,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.login_attempts import try_login_sparingly
 
-from lab import ports
+from lab import poolers, ports
+from lab.cassandra import certificates
+from lab.hosts import image
 from support.databases.jdbc import jdbc, start_driver
 from support.fleets.fleet import wait_for
 
@@ -63,6 +66,7 @@ AT_EACH_START = (
 )
 """After PostgresTableInitializer and InDbTimestampBoundStore of AtlasDB."""
 ROTATION = "ALTER ROLE {0} PASSWORD 'rotated'"
+DEAD = "127.0.0.3"
 FENCE = {"username": "other", "password": "secret"}
 RENDERED = {"replicas": 1, "template": {"container": "render"}}
 GENERATED = {"named_instead": [{"path": "/install.yml", "named": "/run/install.yml", "is_backup": False}]}
@@ -92,9 +96,10 @@ class Unsupported(Exception):
     """The plan refuses the file before any trial."""
 
 
-def try_on_node(asked):
+def try_on_node(asked, pid=None):
     login = LoginParameters(*(asked[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
-    return check_login_as_service([split(server) for server in asked["servers"]], login, os.getpid())
+    login = login._replace(session_settings=asked["session_settings"])
+    return check_login_as_service([split(server) for server in asked["servers"]], login, pid or os.getpid())
 
 
 def file_of(database, **changes):
@@ -239,6 +244,10 @@ def test_the_address_and_tls_in_the_file_count_whatever_the_collection_uses(data
     assert refusal.is_refusal and "/gone.pem, which does not exist" in refusal.found
 
 
+def test_a_new_login_is_no_remedy_for_an_address_that_is_dead(database):
+    assert kinds(plan(database, port=ports.free_port(), new_login=FENCE)) == ["refusal"]
+
+
 def test_a_file_that_leads_to_another_database_than_the_run_reads_is_refused(database):
     (refusal,) = plan(database, database_name="postgres")
     assert refusal.is_refusal and "another database" in refusal.found
@@ -339,9 +348,9 @@ def rules(server, *lines):
         load(before)
 
 
-def compare(database, jdbc, hosts=("127.0.0.1",), client=(), **settings):
+def compare(database, jdbc, hosts=("127.0.0.1",), client=(), port=None, **settings):
     """Whether the real driver connects with these settings, and the plan's findings."""
-    servers = ",".join(f"{host}:{database.server.port}" for host in hosts)
+    servers = ",".join(f"{host}:{port or database.server.port}" for host in hosts)
     query = urlencode({"user": database.name, "password": database.password, **settings})
     url = f"jdbc:postgresql://{servers}/{database.name}?{query}"
     findings = plan(database, more=f"url: '{url}'", **dict(client))
@@ -381,7 +390,9 @@ def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
                     connects, findings = compare(database, jdbc, ("127.0.0.1", "127.0.0.2"), **to_primary)
                 assert (connects, kinds(findings)) == expected
             for hosts, expected in ((("127.0.0.1", "127.0.0.2"), []), (("127.0.0.2", "127.0.0.1"), ["refusal"])):
-                assert kinds(compare(database, jdbc, hosts)[1]) == expected
+                for dead in ((), (DEAD,)):
+                    connects, findings = compare(database, jdbc, (*dead, *hosts), hostRecheckSeconds="0")
+                    assert (connects, kinds(findings)) == (not expected, expected)
         finally:
             standby.stop()
 
@@ -430,3 +441,93 @@ def test_a_login_that_needs_scram_is_refused_for_a_driver_without_it_until_the_a
         assert kinds(compare(database, jdbc, client={"version": "0.76.0"})[1]) == ["note"]
         database.run_as_superuser(re.search(r"SET password_encryption = '\w+'", refusal.do)[0], password)
         assert compare(database, jdbc, client=client) == (True, [])
+
+
+@contextmanager
+def forwarded(server, address):
+    """The server also answers at this address."""
+    if not poolers.program("haproxy"):
+        pytest.skip("needs Debian's package haproxy")
+    with poolers.haproxy(server.port, also_at=address):
+        yield
+
+
+@contextmanager
+def driver_with_names(folder, names, java_options=""):
+    """The real driver, and the client whose trials see the same ``names``, each with its addresses in this order."""
+    if not image.may():
+        pytest.skip("not permitted: to mount and to make networks")
+    (folder / "hosts").write_text("".join(f"{one} {name}\n" for name, addresses in names.items() for one in addresses))
+    # The JVM is a child of the service's main process.
+    script = f'mount --bind "$0" /etc/hosts && JAVA_TOOL_OPTIONS={java_options} "$@"; exit'
+    with start_driver("42.7.8", folder, ["unshare", "--mount", "sh", "-c", script, folder / "hosts"]) as jdbc:
+        yield jdbc, {"on_node": partial(try_on_node, pid=jdbc.pid), "overrides": {"hosts": ["127.0.0.1"]}}
+
+
+def test_only_the_first_address_of_a_name_counts_and_ipv4_comes_first(database, tmp_path):
+    names = {"stale.invalid": (DEAD, "127.0.0.2"), "spare.invalid": ("127.0.0.2", DEAD)}
+    names["both.invalid"] = ("::1", "127.0.0.2")
+    with driver_with_names(tmp_path, names) as (jdbc, client), forwarded(database.server, "127.0.0.2"):
+        connects, (refusal,) = compare(database, jdbc, ["stale.invalid"], client)
+        assert not connects and refusal.is_refusal and "tries no other address of stale.invalid" in refusal.found
+        for hosts in (["spare.invalid"], ["both.invalid"], ["stale.invalid", "127.0.0.1"]):
+            assert compare(database, jdbc, hosts, client) == (True, [])
+
+
+def test_a_service_that_prefers_ipv6_is_not_refused_for_its_ipv4_address(database, tmp_path):
+    names, option = {"both.invalid": (DEAD, "::1")}, "-Djava.net.preferIPv6Addresses=true"
+    with forwarded(database.server, "::1"):
+        with driver_with_names(tmp_path, names, option) as (jdbc, client):
+            assert compare(database, jdbc, ["both.invalid"], client) == (True, [])
+        with driver_with_names(tmp_path, names) as (jdbc, client):
+            connects, findings = compare(database, jdbc, ["both.invalid"], client)
+            assert (connects, kinds(findings)) == (False, ["refusal"])
+
+
+def test_a_second_server_does_not_excuse_a_first_that_is_another_database(database):
+    def on_node(asked):
+        first = try_on_node({**asked, "database": "postgres"})
+        return {**first, "sessions": first["sessions"] + try_on_node(asked)["sessions"]}
+
+    (refusal,) = plan(database, on_node=on_node)
+    assert refusal.is_refusal and "another database" in refusal.found
+
+
+@pytest.mark.skipif(not poolers.program("pgbouncer"), reason="needs Debian's package pgbouncer")
+@pytest.mark.parametrize(("driver", "rejected"), [("42.7.8", None), ("42.2.1", "extra_float_digits")])
+def test_a_pooler_is_sent_the_parameters_that_the_driver_sends(database, tmp_path, driver, rejected):
+    client = {"probed": {"atlasdb_version": {"postgres_driver": driver}}}
+    pooler = partial(poolers.pgbouncer, database.server.port, {database.name: database.password}, "session")
+    schema, options = {"currentSchema": "public"}, {"options": "-c work_mem=8MB"}
+    cases = {
+        "": [({}, rejected)],
+        "ignore_startup_parameters = extra_float_digits": [
+            ({}, None), (schema, "search_path"), (options, None if rejected else "options"),
+        ],
+    }  # fmt: skip
+    with start_driver(driver, tmp_path) as jdbc:
+        for more, trials in cases.items():
+            with pooler(more) as running:
+                for settings, parameter in trials:
+                    connects, findings = compare(database, jdbc, client=client, port=running.port, **settings)
+                    assert (connects, kinds(findings)) == ((False, ["refusal"]) if parameter else (True, []))
+                    assert all(parameter in one.found and "that parameter" in one.do for one in findings)
+
+
+@pytest.mark.skipif(not poolers.program("pgbouncer"), reason="needs Debian's package pgbouncer")
+@pytest.mark.parametrize(("driver", "settings"), [("42.7.8", {"sslmode": "allow"}), ("42.2.1", {})])
+def test_a_pooler_that_requires_tls_is_refused_where_the_driver_would_not_offer_it(
+    database, tmp_path, driver, settings
+):
+    client = {"probed": {"atlasdb_version": {"postgres_driver": driver}}}
+    with tempfile.TemporaryDirectory() as name, start_driver(driver, tmp_path) as jdbc:
+        os.chmod(name, 0o755)
+        certificates.write(tls := Path(name, "tls"), ["127.0.0.1"])
+        more = (
+            "ignore_startup_parameters = extra_float_digits\nclient_tls_sslmode = require\n"
+            f"client_tls_cert_file = {tls / certificates.CLIENT}\nclient_tls_key_file = {tls / certificates.CLIENT_KEY}"
+        )
+        with poolers.pgbouncer(database.server.port, {database.name: database.password}, "session", more) as pooler:
+            connects, findings = compare(database, jdbc, client=client, port=pooler.port, **settings)
+            assert (connects, kinds(findings)) == (False, ["refusal"])
+            assert compare(database, jdbc, client=client, port=pooler.port, sslmode="require") == (True, [])

@@ -18,7 +18,11 @@ import ssl
 import stringprep
 import struct
 import unicodedata
+from collections.abc import Mapping
 from typing import NamedTuple
+
+from ...tls.context import OUT_OF_DATE_CODES
+from .server_trust import ServerTrust
 
 APPLICATION_NAME = "atlasdb.timelock"
 _TIMEOUT_SECONDS = 5.0
@@ -27,12 +31,13 @@ _TLS_REQUEST = 80877103
 _MAX_MESSAGE_BYTES = 1 << 16
 _MAX_SCRAM_ITERATIONS = 10_000_000
 _AUTH_OK, _AUTH_CLEARTEXT, _AUTH_MD5, _AUTH_SASL = 0, 3, 5, 10
-_OUT_OF_DATE, _UNKNOWN_AUTHORITY = (9, 10), (18, 19, 20)
-"""OpenSSL's codes for a certificate that it does not accept."""
-_VERIFY_PARTIAL_CHAIN = 0x80000
-"""Makes OpenSSL trust an intermediate authority, as Java does. Python has a name for it only since 3.10."""
+_SELF_SIGNED, _UNKNOWN_AUTHORITY = 18, (19, 20)
+"""OpenSSL's codes for a certificate that it does not trust."""
 _ATTEMPTS_BY_MODE = {"allow": ("disable", "require"), "prefer": ("prefer", "disable")}
-"""The driver tries with and without TLS, since pg_hba.conf may allow only one."""
+"""The driver tries with and without TLS if pg_hba.conf allows only one. A pooler's denial gets no second attempt."""
+_NO_RULE_SQLSTATE = "28000"
+_DRIVER_SETTINGS = {"client_encoding": "UTF8", "DateStyle": "ISO"}
+"""Each JDBC driver begins a session with these. It adds the JVM's time zone, which a trial cannot know."""
 _TRANSIENT_SQLSTATES = ("53", "57")
 """The classes of SQLSTATE for a server that is full, or does not serve just now."""
 
@@ -46,6 +51,7 @@ class LoginParameters(NamedTuple):
     sslmode: str
     ca_path: str | None
     application: str = APPLICATION_NAME
+    session_settings: Mapping[str, object] = {}
 
 
 class QueryAnswer(NamedTuple):
@@ -57,6 +63,10 @@ class QueryAnswer(NamedTuple):
 
 class LoginDenied(Exception):
     """PostgreSQL, or a pooler before it, has rejected the login. The text is the server's own message."""
+
+
+class _NoRuleAdmits(LoginDenied):
+    """The server's rules do not admit the login by this kind of connection."""
 
 
 class PasswordRejected(LoginDenied):
@@ -79,8 +89,8 @@ def query_first_row(host: str, address: str, port: int, login: LoginParameters, 
     first, second = _ATTEMPTS_BY_MODE.get(login.sslmode, (login.sslmode, None))
     try:
         return _connect_and_query(host, address, port, login._replace(sslmode=first), query)
-    except LoginDenied as denied:
-        if not second or isinstance(denied, PasswordRejected):
+    except _NoRuleAdmits as denied:
+        if not second:
             raise
         try:
             return _connect_and_query(host, address, port, login._replace(sslmode=second), query)
@@ -92,43 +102,53 @@ def query_first_row(host: str, address: str, port: int, login: LoginParameters, 
 
 def _connect_and_query(host: str, address: str, port: int, login: LoginParameters, query: str) -> QueryAnswer:
     try:
-        plain = socket.create_connection((address, port), _TIMEOUT_SECONDS)
-    except OSError as error:
-        raise NoConnection(error.strerror or str(error)) from None
-    try:
-        with plain, _negotiate_tls(plain, host, login) as wire:
+        with _open_wire(host, address, port, login) as wire:
             session = _WireSession(wire)
             method = session.log_in(login)
             return QueryAnswer(session.fetch_first_row(query), uses_scram=method == _AUTH_SASL)
-    except ssl.SSLCertVerificationError as error:
-        # Java matches names by other rules, and has other authorities by default.
-        is_sure = error.verify_code in _OUT_OF_DATE or (login.ca_path and error.verify_code in _UNKNOWN_AUTHORITY)
-        raise (NoConnection if is_sure else LoginInconclusive)(error.strerror) from None
     except OSError as error:
         raise LoginInconclusive(error.strerror or str(error)) from None
     except (ValueError, KeyError, struct.error):
         raise LoginInconclusive("the server does not speak PostgreSQL's protocol") from None
 
 
-def _negotiate_tls(wire: socket.socket, host: str, login: LoginParameters) -> socket.socket:
-    """Return the connection, with TLS negotiated and verified as the service's sslmode demands."""
-    if login.sslmode == "disable":
-        return wire
+def _open_wire(host: str, address: str, port: int, login: LoginParameters) -> socket.socket:
+    """Return a connection, with TLS negotiated and verified as the service's sslmode demands."""
+    with _connect(address, port) as plain:
+        if login.sslmode == "disable" or not request_tls(plain):
+            if login.sslmode in ("disable", "prefer"):
+                return plain.dup()  # which outlives this block, as a socket with TLS does
+            raise NoConnection(f"the server offers no TLS, but sslmode is {login.sslmode}")
+        trust = ServerTrust(login.sslmode, login.ca_path)
+        try:
+            return trust.shake_hands(plain, host)
+        except ssl.SSLCertVerificationError as error:
+            # Java matches names by other rules, and has other authorities by default.
+            is_sure = login.ca_path and error.verify_code in (*OUT_OF_DATE_CODES, _SELF_SIGNED, *_UNKNOWN_AUTHORITY)
+            # A self-signed certificate that was renewed with its old key is, to Java, issued by the old one.
+            if is_sure and error.verify_code == _SELF_SIGNED:
+                is_sure = not trust.has_key_of(_fetch_certificate(host, address, port))
+            raise (NoConnection if is_sure else LoginInconclusive)(error.strerror) from None
+
+
+def _connect(address: str, port: int) -> socket.socket:
+    try:
+        return socket.create_connection((address, port), _TIMEOUT_SECONDS)
+    except OSError as error:
+        raise NoConnection(error.strerror or str(error)) from None
+
+
+def request_tls(wire: socket.socket) -> bool:
+    """Ask PostgreSQL for TLS on a new connection, and return whether it agrees."""
     wire.sendall(struct.pack("!II", 8, _TLS_REQUEST))
-    if wire.recv(1) != b"S":
-        if login.sslmode == "prefer":
-            return wire
-        raise NoConnection(f"the server offers no TLS, but sslmode is {login.sslmode}")
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = login.sslmode == "verify-full"
-    if not login.sslmode.startswith("verify"):
-        context.verify_mode = ssl.CERT_NONE
-    elif login.ca_path:
-        context.verify_flags |= _VERIFY_PARTIAL_CHAIN
-        context.load_verify_locations(login.ca_path)
-    else:
-        context.load_default_certs()
-    return context.wrap_socket(wire, server_hostname=host)
+    return wire.recv(1) == b"S"
+
+
+def _fetch_certificate(host: str, address: str, port: int) -> bytes:
+    with _connect(address, port) as plain:
+        request_tls(plain)
+        with ServerTrust("require", None).shake_hands(plain, host) as wire:
+            return wire.getpeercert(binary_form=True) or b""
 
 
 class _WireSession:
@@ -139,10 +159,10 @@ class _WireSession:
 
     def log_in(self, login: LoginParameters) -> int:
         """Log in, and return the method of authentication that the server has asked for."""
-        settings = ("user", login.user, "database", login.database, "application_name", login.application, "")
-        self._send_message(
-            b"", struct.pack("!I", _PROTOCOL_VERSION) + b"".join(setting.encode() + b"\0" for setting in settings)
-        )
+        own = {"user": login.user, "database": login.database, "application_name": login.application}
+        settings = {**login.session_settings, **_DRIVER_SETTINGS, **own}
+        pairs = "".join(f"{name}\0{value}\0" for name, value in settings.items())
+        self._send_message(b"", struct.pack("!I", _PROTOCOL_VERSION) + pairs.encode() + b"\0")
         method, payload = self._read_auth_request()
         if method != _AUTH_OK:
             try:
@@ -226,7 +246,9 @@ def _parse_error_response(body: bytes) -> Exception:
     text = fields.get("M") or f"the server has sent an error without a message (SQLSTATE {state or 'not given'})"
     # PgBouncer has one SQLSTATE for everything.
     is_transient = state.startswith(_TRANSIENT_SQLSTATES) or "no more connections allowed" in text
-    return LoginInconclusive(text) if is_transient or fields.get("V") == "ERROR" else LoginDenied(text)
+    if is_transient or fields.get("V") == "ERROR":
+        return LoginInconclusive(text)
+    return _NoRuleAdmits(text) if state == _NO_RULE_SQLSTATE else LoginDenied(text)
 
 
 def _apply_saslprep(password: str) -> bytes:

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Iterable
 
 from .procfs import Processes
 
@@ -72,6 +73,14 @@ ROUTING_OPTION = re.compile(
 def list_proxy_and_dns_options(processes: Processes, pids: list[int]) -> list[str]:
     """Return the names of the processes' Java options that set a proxy or change how host names are resolved."""
     return sorted({name for pid in pids for name in _read_property_names(processes, pid) if ROUTING_OPTION.match(name)})
+
+
+_PREFERS_IPV6 = re.compile(r"-Djava\.net\.preferIPv6Addresses=(?i:true|system)")
+
+
+def may_prefer_ipv6(processes: Processes, pids: Iterable[int]) -> bool:
+    """Return whether a Java option of the processes may put a name's IPv6 addresses before its IPv4 addresses."""
+    return any(_PREFERS_IPV6.fullmatch(word) for pid in pids for word in _read_options(processes, pid))
 
 
 def overrides_tls_stores(processes: Processes, pids: list[int]) -> bool:

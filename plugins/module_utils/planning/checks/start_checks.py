@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from typing import Literal
 
@@ -46,6 +47,9 @@ _ADDRESS_ADVICE = (
 )
 _PRIMARY_ADVICE = "Check that the node's configuration names the primary."
 _HBA_ADVICE = "Allow the login from the node's address in that server's pg_hba.conf, and reload the server."
+_PARAMETER_ADVICE = "Make the server or its pooler accept that parameter: the JDBC driver sends it at each login."
+_CERTIFICATE_ADVICE = "Give the server a valid certificate, from an authority that is in the node's sslrootcert."
+_REJECTED_PARAMETER = re.compile('startup parameter|parameter "')
 _ACCEPT_ADVICE = "If you know that the start will work, give the reason in timelock_accept_start_risk."
 _OTHER_DATABASE = "other database"
 """Marks the finding that the run would hand over another store than the node uses, which no reason can accept."""
@@ -114,12 +118,17 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
     if tried is None:
         return None
     sessions = tried["sessions"]
-    if sessions and all(is_other_database(session, service.store.get("identity", {})) for session in sessions):
-        found = f"The configuration leads to another database (at {sessions[0]['at']}) than the plan has read."
+    writable = [session for session in sessions if not session.get("is_read_only")]
+    used = writable[:1] or sessions
+    if used and all(is_other_database(session, service.store.get("identity", {})) for session in used):
+        found = f"The configuration leads to another database (at {used[0]['at']}) than the plan has read."
         return Finding(WOULD_NOT_START, found, _OTHER_DATABASE_ADVICE, concerns=_OTHER_DATABASE)
-    has_one_answer_each = not tried["untried"] and len(sessions) + len(tried["denied"]) == len(node.store_servers) > 1
+    # A hook may open the route before the start.
+    is_sure = set(tried["untried"]) == set(() if node.facts.get("has_stop_hook") else tried["unreached"])
+    has_known_order = len(node.store_servers) > 1 and all(host for host, _port in node.store_servers)
+    has_choice = has_known_order and is_sure and (writable or not tried["untried"])
     takes_first = (route := node.config.get("way")) and route["takes_first_server"]
-    if takes_first and has_one_answer_each and sessions and sessions[0]["is_read_only"]:
+    if takes_first and has_choice and sessions and sessions[0]["is_read_only"]:
         found = f"The driver takes the first server that admits it, and {sessions[0]['at']} is read-only."
         do = f"Put targetServerType={choose_primary_server_type(node)} into the node's URL."
         return Finding(WOULD_NOT_START, found, do)
@@ -128,9 +137,7 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
     denied, reasons = tried["denied"], "; ".join((*tried["denied"], *tried["untried"]))
     if not reasons:
         return Finding(WOULD_NOT_START, f"The login {login} gets only read-only sessions.", _PRIMARY_ADVICE, NOTE)
-    # A hook may open the route before the start.
-    is_sure = set(tried["untried"]) == set(() if node.facts.get("has_stop_hook") else tried["unreached"])
-    is_sure &= all(session["is_read_only"] for session in sessions)
+    is_sure &= not writable
     if denied and is_locked_out(service.store, login):
         kinds = {REFUSAL if "pg_hba.conf" in one else judge_denial_of_disabled_login(one) for one in denied}
         if None in kinds:
@@ -139,9 +146,20 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
         denied = denied if REFUSAL in kinds else []
     if not (is_sure or denied or tried["unreached"]):
         return Finding("", f"The test of the login {login} had no clear result: {reasons}.", kind=UNCHECKED)
-    found = f"The login {login} cannot open a new database session: {reasons}."
-    do = _HBA_ADVICE if all("pg_hba.conf" in one for one in denied) else do
-    return Finding(WOULD_NOT_START, found, do if denied else _ADDRESS_ADVICE, REFUSAL if is_sure else NOTE)
+    who = f"The login {login}" if tried["denied"] else "The service"
+    found = f"{who} cannot open a new database session: {reasons}."
+    if not denied:
+        do = _CERTIFICATE_ADVICE if "certificate verify failed" in reasons else _ADDRESS_ADVICE
+    elif all(map(_advise_on_rule, denied)):
+        do = _advise_on_rule(denied[0])
+    return Finding(WOULD_NOT_START, found, do, REFUSAL if is_sure else NOTE)
+
+
+def _advise_on_rule(denial: str) -> str:
+    """Return what to do about a ``denial`` that is not about the login or its password; else an empty text."""
+    if "pg_hba.conf" in denial:
+        return _HBA_ADVICE
+    return _PARAMETER_ADVICE if _REJECTED_PARAMETER.search(denial) else ""
 
 
 def is_admitted_where_needed(tried: LoginTestResult, node: Node) -> bool:

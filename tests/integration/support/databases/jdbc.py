@@ -24,8 +24,11 @@ def jdbc(tmp_path_factory):
 
 
 @contextmanager
-def start_driver(version, home):
-    """The driver's ``properties``, each with its choices or its default, and whether it ``connects`` with a URL."""
+def start_driver(version, home, wrapper=()):
+    """The driver's ``properties``, each with its choices or its default, and whether it ``connects`` with a URL.
+
+    ``wrapper`` is a command that starts the JVM, and has its ``pid``.
+    """
     library = f"org.postgresql:postgresql:{version}"
     try:
         program = java.find_default()
@@ -33,7 +36,7 @@ def start_driver(version, home):
     except maven.NotAvailable as error:
         pytest.skip(str(error))
     options = ["-XX:TieredStopAtLevel=1", "-Xmx128m", f"-Duser.home={home}", "-cp", ":".join(map(str, jars))]
-    command, pipe = [program, *options, PARTS / "Connect.java"], subprocess.PIPE
+    command, pipe = [*wrapper, program, *options, PARTS / "Connect.java"], subprocess.PIPE
     with subprocess.Popen(command, cwd=home, stdin=pipe, stdout=pipe, text=True) as jvm:
 
         def connects(url: str) -> bool:
@@ -41,4 +44,4 @@ def start_driver(version, home):
             return {"yes\n": True, "no\n": False}[jvm.stdout.readline()]
 
         rows = [line.split("\t") for line in iter(lambda: jvm.stdout.readline().rstrip("\n"), "")]
-        yield SimpleNamespace(properties={name: values for name, *values in rows}, connects=connects)
+        yield SimpleNamespace(properties={name: values for name, *values in rows}, connects=connects, pid=jvm.pid)

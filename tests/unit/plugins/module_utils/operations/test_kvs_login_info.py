@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login_info import check_login_from_node
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import POSTGRES
@@ -33,7 +34,7 @@ def asked(of: dict) -> dict:
 
 def test_the_way_is_that_of_the_nodes_file_whatever_is_overridden_for_the_collection():
     way = {"servers": ["[pooler]:6432"], "database": "orders", "sslmode": "require", "ca_path": None}
-    assert asked(look()) == {**way, **LOGIN, "pid": 42}
+    assert asked(look()) == {**way, **LOGIN, "pid": 42, "session_settings": {}}
     assert look()["config"]["way"]["application"] == "orders-"
 
 
@@ -46,3 +47,11 @@ def test_a_rule_against_the_host_says_nothing_of_a_service_with_a_network_of_its
     answer |= {"unreached": [], "wrong_password": False}
     assert check_login_from_node(look(), LOGIN, lambda _question: answer) == answer
     assert check_login_from_node(look(connected=()), LOGIN, lambda _question: answer)["denied"] == []
+
+
+@pytest.mark.parametrize(("driver", "ca_path"), [("42.2.4", None), ("42.2.5", "/ca.pem")])
+def test_an_old_driver_reads_sslrootcert_only_with_an_sslmode(driver, ca_path):
+    facts = look()
+    facts["config"]["way"].update(sslmode="verify-full", names_sslmode=False, ca_path="/ca.pem")
+    facts["probe"]["atlasdb_version"] = {"postgres_driver": driver}
+    assert asked(facts)["ca_path"] == ca_path
