@@ -9,21 +9,30 @@ The lab's own server, out of a wheel, is built without TLS; so this is one that 
 
 from __future__ import annotations
 
+import datetime
 import os
 import pwd
 import shutil
 import tempfile
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import LoginParameters
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_check import check_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.tls import context
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from lab.cassandra import certificates
 from lab.postgres import Postgres
+from support.databases.jdbc import jdbc
+
+__all__ = ["jdbc"]
 
 SYSTEMS = sorted(Path("/usr/lib/postgresql").glob("*/bin"))
 pytestmark = pytest.mark.skipif(not SYSTEMS, reason="needs a PostgreSQL with TLS: Debian's package postgresql")
@@ -174,3 +183,90 @@ def test_a_node_sends_a_new_login_only_to_a_server_that_its_service_would_trust(
         return bool(tried["sessions"])
 
     assert arrives("verify-full", tls) and arrives("require", others) and not arrives("verify-ca", others)
+
+
+@pytest.fixture(scope="module")
+def issued(tls):
+    """Certificates in PEM. Those whose names differ only in "old", which has expired, have one subject and key."""
+    own = serialization.load_pem_private_key((tls / certificates.CLIENT_KEY).read_bytes(), None)
+    root, middle, strange = (ec.generate_private_key(ec.SECP256R1()) for _authority in range(3))
+    now, made = datetime.datetime.now(datetime.UTC), {}
+    for name, subject, key, issuer, signer in (
+        ("root", "root", root, "root", root), ("middle", "middle", middle, "root", root),
+        ("leaf", "db", own, "root", root), ("lower leaf", "db", own, "middle", middle),
+        ("self", "db", own, "db", own), ("other self", "db", strange, "db", strange),
+    ):  # fmt: skip
+        for prefix, days in (("", 1), ("old ", -1)):
+            names = (x509.Name.from_rfc4514_string(f"CN={one}") for one in (issuer, subject))
+            dates = (now + datetime.timedelta(days=count) for count in (-2, days))
+            builder = x509.CertificateBuilder(*names, key.public_key(), x509.random_serial_number(), *dates)
+            builder = builder.add_extension(x509.BasicConstraints("leaf" not in name, None), critical=True)
+            builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+            made[prefix + name] = builder.sign(signer, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
+    return made
+
+
+@contextmanager
+def showing(server, tls, issued, shown, trusted):
+    """The server has the certificates ``shown``. Yields the path of a file with the ``trusted`` ones."""
+    for file, names in (("shown.pem", shown), ("trusted.pem", trusted)):
+        (tls / file).write_bytes(b"".join(issued[name] for name in names.split(", ")))
+    server.server.configure(ssl_cert_file=str(tls / "shown.pem"))
+    try:
+        yield str(tls / "trusted.pem")
+    finally:
+        server.server.configure(ssl_cert_file=str(tls / certificates.CLIENT))
+
+
+def _predict(server, ca_path):
+    """Whether a node's trial expects the driver to log in; None if it predicts nothing."""
+    login = LoginParameters(NAME, server.password, NAME, "verify-ca", ca_path)
+    tried = check_login([("127.0.0.1", server.server.port)], login)
+    return bool(tried["sessions"]) if tried["sessions"] or tried["unreached"] else None
+
+
+@pytest.mark.parametrize(
+    ("shown", "trusted", "connects", "predicted"),
+    [
+        ("old self", "old self", True, True),
+        ("old leaf", "old leaf", True, True),
+        ("old leaf, root", "old leaf", True, True),
+        ("old leaf", "old leaf, root", True, True),
+        ("leaf", "old root", True, True),
+        ("leaf, old root", "root", True, True),
+        ("lower leaf, old middle", "old middle, root", True, True),
+        ("self", "old self", True, None),
+        ("self", "other self", False, False),
+        ("old leaf", "root", False, False),
+        ("lower leaf, old middle", "root", False, False),
+        ("lower leaf", "root", False, False),
+    ],
+)
+def test_a_node_judges_a_certificate_as_the_driver_does(server, tls, issued, jdbc, shown, trusted, connects, predicted):
+    url = f"jdbc:postgresql://127.0.0.1:{server.server.port}/{NAME}?user={NAME}&password={server.password}"
+    with showing(server, tls, issued, shown, trusted) as ca_path:
+        assert jdbc.connects(f"{url}&sslmode=verify-ca&sslrootcert={ca_path}") is connects
+        assert _predict(server, ca_path) is predicted
+
+
+@pytest.mark.parametrize(("trusted", "predicted"), [("old leaf", True), ("root", False)])
+def test_a_node_whose_python_shows_no_chain_judges_the_servers_own_certificate(
+    server, tls, issued, monkeypatch, trusted, predicted
+):
+    monkeypatch.setattr(context, "sys", SimpleNamespace(version_info=(3, 8)))
+    with showing(server, tls, issued, "old leaf", trusted) as ca_path:
+        assert _predict(server, ca_path) is predicted
+
+
+@pytest.mark.parametrize(
+    ("shown", "trusted", "fault", "do"),
+    [
+        ("old self", "old self", "certificate has expired", "Renew"),
+        ("leaf", "old root", "certificate has expired", "Renew"),
+        ("lower leaf", "root", "unable to get local issuer", "Add the root CA"),
+    ],
+)
+def test_the_controller_says_why_it_rejects_a_certificate(server, tls, issued, shown, trusted, fault, do):
+    with showing(server, tls, issued, shown, trusted) as ca_path:
+        refusal = _refused(server.kvs(sslmode="verify-ca", ca_path=ca_path))
+    assert refusal.code == "kvs-unreachable" and fault in refusal.found and refusal.do.startswith(do)

@@ -21,6 +21,7 @@ from ...refusal import Refusal
 from ...route import add_route_diagnosis
 from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
+from .certificate import explain_rejected_certificate
 from .driver import errors, psycopg
 from .parameters import build_connection_parameters, parse_kvs_hosts, pg_variable_hider
 from .sql_text import as_one_line, quote_name
@@ -337,18 +338,18 @@ class PostgresConnection:
             return Refusal("kvs-denied", found, _to_get_in(said), concerns)
         if all("hot standby" in one for one in reasons):
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
-        do = self._of_certificate(said) or _to_get_in(said)
-        lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", do)
+        fault, do = self._of_certificate(said) or ("", _to_get_in(said))
+        lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.{fault}", do)
         return add_route_diagnosis(lost, parse_kvs_hosts(self._kvs))
 
-    def _of_certificate(self, reason: str) -> str | None:
-        """What to do about a certificate that was not accepted, without verifying less than the service does."""
+    def _of_certificate(self, reason: str) -> tuple[str, str] | None:
+        """Why a certificate was not accepted, and what to do without verifying less than the service does."""
         if "does not match host name" in reason:
             do = "Set hosts in atlasdb_kvs_overrides to a name that is in the server's certificate."
             less = " Or set sslmode to verify-ca: that verifies the certificate, but not its name."
-            return do if self._kvs.get("sslmode") else do + less
+            return "", do if self._kvs.get("sslmode") else do + less
         if "certificate verify failed" in reason:
-            return "Set ca_path in atlasdb_kvs_overrides to the CA that signed the server's certificate."
+            return explain_rejected_certificate(self._kvs)
         return None
 
     def _refusal(self, error) -> Refusal:
