@@ -10,7 +10,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from urllib.parse import quote_plus
+from urllib.parse import quote_plus, unquote_plus
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import known_keys
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
@@ -112,7 +112,7 @@ class Service:
         mode = told.get("sslmode", "verify-full" if told.get("ssl") == "true" else None)
         return {
             "servers": [(host.strip("[]"), port or 5432) for host, port in hosts],
-            "database": self.url["database"] if self.url else self.database.text,
+            "database": self.url["database"] if self.url else unquote_plus(self.database.text),
             "search_path": told.get("currentSchema"),
             "login": (told["user"], told["password"]),
             "table_prefix": self.prefix.text if self.prefix else "",
