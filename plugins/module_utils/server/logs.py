@@ -81,6 +81,9 @@ def _build_appender(name: str) -> dict[str, object]:
         "archivedLogFilenamePattern": _archive_pattern(name),
         "maxFileSize": _FILE_SIZE,
         "archivedFileCount": _ARCHIVED_FILES,
+        # Requests would wait while a full file is compressed, and a leader that stalls for 2 s loses its place. The
+        # service's log needs no such setting: it drops all but warnings and errors before its queue is full.
+        **({"neverBlock": True} if name == _REQUEST_LOG else {}),
     }
 
 
