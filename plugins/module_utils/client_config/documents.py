@@ -115,8 +115,8 @@ class Document:
     """One YAML document. ``text`` is the file's without its byte order mark, which ``bom`` holds; ``root`` is
     None in an empty file.
 
-    ``end`` is where the document's content may be continued: the end of the text, or its ``...``. ``name`` is what
-    messages call the file.
+    ``end`` is where the document's content may be continued: the end of the text, or its ``...``. ``block_scalars`` are
+    the values that begin with ``|`` or ``>``. ``name`` is what messages call the file.
     """
 
     text: str
@@ -124,6 +124,7 @@ class Document:
     root: DocumentNode | None
     end: int
     aliases: list
+    block_scalars: list[Scalar]
     name: str = "The file"
 
     def __post_init__(self):
@@ -211,7 +212,7 @@ def _parsed(text: str, name: str, loader: type) -> Document:
         raise Refusal("config-invalid", f"{name} is not valid YAML: {problem}{where}.", do) from None
     except (yaml.YAMLError, UnicodeError):
         raise Refusal("config-invalid", f"{name} is not valid YAML: it contains a forbidden character.") from None
-    return Document(body, bom, builder.root, builder.end, builder.aliases, name)
+    return Document(body, bom, builder.root, builder.end, builder.aliases, builder.block_scalars, name)
 
 
 def _built(body: str, name: str, shown: dict, loader: type) -> _Builder:
@@ -229,6 +230,7 @@ class _Builder:
         self.root = None
         self.end = len(text)
         self.aliases = []
+        self.block_scalars: list[Scalar] = []
         self._text = text
         self._open = []
         self._keys = []
@@ -241,10 +243,12 @@ class _Builder:
     def take(self, event) -> None:
         start, end = event.start_mark.index, event.end_mark.index
         if isinstance(event, yaml.ScalarEvent):
-            if event.style in ("|", ">"):
-                end = start + len(self._text[start:end].rstrip())
             value = event.value.translate(self._shown) if self._shown else event.value
-            self._place(Scalar(start, end, event.anchor, event.tag, value, not event.style), event)
+            scalar = Scalar(start, end, event.anchor, event.tag, value, not event.style)
+            if event.style in ("|", ">"):
+                scalar.end = start + len(self._text[start:end].rstrip())
+                self.block_scalars.append(scalar)
+            self._place(scalar, event)
         elif isinstance(event, yaml.DocumentStartEvent):
             self._documents += 1
             if self._documents > 1:

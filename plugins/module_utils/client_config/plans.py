@@ -15,9 +15,9 @@ from .documents import Alias, Document, Entry, Mapping, Scalar, at
 _BY_HAND = "Write the AtlasDB settings in plain YAML block style, or supply the whole file in atlasdb_config_template."
 
 
-def unsafe(reason: str) -> Refusal:
+def unsafe(reason: str, do: str = _BY_HAND) -> Refusal:
     """The refusal of a file that may well be right, but that cannot be changed without risk to the rest of it."""
-    return Refusal("config-invalid", f"The configuration file cannot be edited safely: {reason}", _BY_HAND)
+    return Refusal("config-invalid", f"The configuration file cannot be edited safely: {reason}", do)
 
 
 @dataclass(eq=False)

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ..refusal import Refusal
-from .documents import Alias, Document, DocumentNode, Mapping, Scalar, Sequence, parse
+from .documents import Alias, Document, DocumentNode, Mapping, Scalar, Sequence, at, parse
 from .edits import edited, flow, lines_of
 from .plans import Plan, unsafe
 
@@ -29,10 +29,25 @@ def proved(plan: Plan, text: str) -> Document:
     except Refusal as refusal:
         raise unsafe(f"the edited file would be invalid. {refusal.found}") from None
     if _meaning(result.root, Plan(result)) != _meaning(plan.document.root, plan):
+        _require_same_block_scalars(plan.document, result)
         raise unsafe("the edited file would not have the intended settings.")
     if result.bom != plan.document.bom or not _untouched_lines_stay(plan, result):
         raise unsafe("the edit would change other lines.")
     return result
+
+
+def _require_same_block_scalars(before: Document, after: Document) -> None:
+    """Refuse if a block scalar has kept its text and changed its value, which includes line breaks that follow it."""
+    for scalar in before.block_scalars:
+        text = before.text[scalar.start : scalar.end]
+        values = [one.value for one in after.block_scalars if after.text[one.start : one.end] == text]
+        if values and scalar.value not in values:
+            do = (
+                "Remove the + after its | or >, unless the value must end with empty lines. In that case, quote it."
+                if scalar.value.endswith("\n")
+                else "The file ends inside that value. Begin the value with |- or >-, which keeps it as it is."
+            )
+            raise unsafe(f"the edit would add a line break to a block scalar{at(scalar)}.", do)
 
 
 def _meaning(node: DocumentNode | None, plan: Plan) -> tuple:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import pytest
+import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import transform
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
@@ -240,8 +241,24 @@ def test_what_cannot_be_edited_without_touching_something_else_is_refused(refuse
 
 def test_a_scalar_that_would_take_up_the_empty_lines_behind_a_block_is_refused(refused, after):
     text = "atlasdb:\n  note: |+\n    words\n  leader: {leaders: [a]}\n\n" + STORE
-    assert "intended settings" in refused(text)
+    assert "would add a line break to a block scalar (line 2 of " in refused(text)
     assert after(text.replace("|+", "|")) == "atlasdb:\n" + NEW + "  note: |\n    words\n\n" + STORE
+
+
+@pytest.mark.parametrize("style", ["|", ">", "|+", "|2"])
+@pytest.mark.parametrize("has_runtime_file", [True, False])
+def test_a_file_that_ends_inside_a_block_scalar_is_told_how_to_keep_that_value(timelock, style, has_runtime_file):
+    def edit(ending):
+        files = ("atlasdb:\n" + STORE, ending) if has_runtime_file else ("atlasdb:\n" + STORE + ending, None)
+        result = to_timelock(*files, version="0.905.0", timelock=timelock, runtime_root="/rt", names=("/a", "/b"))
+        return yaml.safe_load(result.runtime_text or result.install_text)
+
+    twin = f"twin: {style}\n  words\n"
+    with pytest.raises(Refusal) as refusal:
+        edit(f"{twin}banner: {style}\n  words")
+    assert f"block scalar ({'line 3 of /b' if has_runtime_file else 'line 5 of /a'})" in refusal.value.found
+    assert "|- or >-" in refusal.value.do
+    assert edit(f"{twin}banner: {style[0]}-\n  words")["banner"] == "words"
 
 
 def test_a_block_reached_by_an_alias_is_refused_for_editing_but_read(refused):
