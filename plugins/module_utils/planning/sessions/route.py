@@ -95,7 +95,7 @@ def trace_route_to_store(
     """
     if "server" not in store:
         return {}
-    names = _list_logins_and_app_names(nodes, query.kvs)
+    names = _list_logins_and_app_names(store, nodes, query.kvs)
     store = {**store, "view": {**store["view"], "names": names}}
     of_pods: StoreSnapshot = {"pod_sockets": infer_pod_sockets(store, nodes)}
     nodes = [attach_pod_sockets(node, of_pods) for node in nodes]
@@ -236,12 +236,15 @@ def _select_sessions_given_fence(store: StoreSnapshot, new: str, query: RouteTra
     return behind({"ports": {}, "idle": [{"user": new}, {"user": query.kvs["user"], "application": ""}]}, store, [], [])
 
 
-def _list_logins_and_app_names(nodes: Sequence[Node], kvs: Kvs) -> list[SessionUserAndApp]:
+def _list_logins_and_app_names(store: StoreSnapshot, nodes: Sequence[Node], kvs: Kvs) -> list[SessionUserAndApp]:
     """Return the logins and application-name prefixes that the nodes' sessions may have.
 
-    A forgotten node may set no name.
+    A forgotten node may set no name. A gateway may take the server's name off a login such as ``orders@db1``, unless a
+    session shows that the role has that very name.
     """
     users = {node.config.get("login") or kvs.get("service_user") or kvs["user"] for node in nodes if node.config}
+    connected = {session["user"] for session in store["sessions"]}
+    users |= {user.rpartition("@")[0] or user for user in users - connected}
     applications = {DEFAULT_APPLICATION_NAME, *map(get_application_name, nodes)}
     return [{"user": user, "application": name} for user in sorted(users) for name in sorted(applications)]
 

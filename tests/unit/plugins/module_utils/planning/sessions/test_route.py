@@ -116,6 +116,15 @@ def test_a_pooler_on_each_node_is_asked_for_by_the_names_of_the_nodes():
     assert refusal["do"].startswith("Put orders-1, orders-2, orders-3 into the group postgres_poolers")
 
 
+def test_a_role_with_an_at_sign_in_its_name_is_not_taken_for_the_shorter_one():
+    members = nodes(DATABASE)
+    for node in members:
+        node["look"]["config"]["login"] = "orders@db1"
+    lock = {**OWN, "transaction": "3/7", "pid": 7, "address": "10.0.7.7"}
+    service = plan(members, [session(client, "orders@db1") for client in CLIENTS], server={"locks": [lock]})
+    assert service["in_the_way"]["locks"] == [lock]
+
+
 POOL = [f"10.0.0.1:{port}" for port in range(5000, 5012)]
 
 
