@@ -19,6 +19,7 @@ from ..playbook_command import Limit, PlaybookCommand, Variable
 from ..refusal import Refusal
 from ..sources import list_namespaces
 from .action_plan import ACCEPT, NEW_SERVER_LIST, RAISE, RENAME, RESTORE_NODES, ROLL_BACK, ROLLING, RUN_ACTIONS
+from .checks.election_checks import ROLLBACK_CODE
 from .checks.node_checks import UNHEALTHY_CODE
 from .checks.record_checks import refuse_locked_service
 from .checks.second_service import find_second_timestamp_service, suppose_client_stopped
@@ -27,7 +28,7 @@ from .facts import ServiceFacts
 from .next_advice import NextCommandAdvice
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .outputs.stops import describe_effect
-from .procedures import repair
+from .procedures import repair, rollback
 from .restored_backup import choose_repair, has_move_to_record
 from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
 from .service import plan_service
@@ -167,6 +168,8 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
         return _advise_without_store(service, plan)
 
     preferred = _choose_preferred_command(service)
+    if preferred is None and any(refusal["code"] == ROLLBACK_CODE for refusal in plan.refusals):
+        return NextCommandAdvice(again=_build_rollback_with_fewer_nodes(service))
     if preferred is None:
         # The service needs nothing. The operator may still want what its last run has tried in vain.
         return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)
@@ -544,6 +547,13 @@ def _build_rollback_command(service: ServiceFacts, lost_number: str | None = Non
     if choice is None or not choice.procedure.reactivates_bound:
         return None
     return CandidateCommand(_build_command(service, f"{resume_or_abort}.yml").with_options(*lost_options), choice)
+
+
+def _build_rollback_with_fewer_nodes(service: ServiceFacts) -> PlaybookCommand:
+    """Return the rollback to type once the nodes have left for which it was refused."""
+    confirmed = tuple(sorted({*service.confirmed_down, *rollback.list_nodes_to_leave(service)}))
+    command = _build_command(replace(service, confirmed_down=confirmed), "reverse.yml")
+    return command.with_options(*list_lost_timelock_options(service.request.highest_issued))
 
 
 def _build_rename_command(service: ServiceFacts, namespace: str | None) -> CandidateCommand:

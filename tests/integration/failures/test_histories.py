@@ -399,8 +399,22 @@ def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alon
     simulation.replay([MIGRATE, Event("add_embedded"), MIGRATE, Command("reverse.yml")])
     assert simulation.screen.refused == ("reverse-multi-node",)
     added = simulation.world.hosts[1].name
-    simulation.replay([Event("retire", added), Command(f"reverse.yml -e timelock_confirmed_down={added}")])
+    (offer,) = simulation.screen.offers
+    assert f"Shut {added} down for good" in simulation.screen.text and offer.needs_a_fix
+    simulation.replay([Event("retire", added), Command(offer.command)])
     assert serving(simulation) == {ONE: None}
+
+
+def test_a_client_that_runs_only_one_embedded_node_is_rolled_back_by_the_printed_steps():
+    version = " -e atlasdb_version=0.910.0"
+    entries = MIGRATE, Event("add"), Event("add"), Command(f"reverse.yml{version}")
+    simulation = after(*entries, migrated={}, nodes=1)
+    added = [host.name for host in simulation.world.hosts[1:]]
+    (offer,) = simulation.screen.offers
+    assert f"Shut {', '.join(added)} down for good" in simulation.screen.text, simulation.screen.text
+    assert offer.command.endswith(f"timelock_confirmed_down={','.join(added)}") and offer.needs_a_fix
+    simulation.replay([*(Event("retire", name) for name in added), Command(offer.command + version)])
+    assert serving(simulation) == {ONE: None}, simulation.story
 
 
 @pytest.mark.parametrize("loss", ["lose_ssh", "drop"])

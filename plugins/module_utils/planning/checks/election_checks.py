@@ -23,7 +23,7 @@ from ..timestamp_sources import find_sources_of_removed_nodes
 from .manual_migration import CONFIRM_ADVICE
 from .rejoining import SEE_LEADER_BLOCKS
 
-_ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
+ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
 _SEE_MANUAL = "see 'Several elections' in the manual."
 _STOP_ADVICE = (
     "Stop all nodes but one now, and keep them down and out of the service's group until the service is on TimeLock:"
@@ -50,7 +50,7 @@ _STAYS_HELD_ADVICE = (
 
 def refuse_start_outside_election(name: str, reason: str) -> Refusal:
     """Return why the node ``name`` stays held while other nodes start on embedded timestamps."""
-    return Refusal(_ROLLBACK_CODE, f"{reason} So {name} must stay held.", _STAYS_HELD_ADVICE)
+    return Refusal(ROLLBACK_CODE, f"{reason} So {name} must stay held.", _STAYS_HELD_ADVICE)
 
 
 def find_split_election(service: ServiceFacts) -> list[Refusal]:
@@ -65,7 +65,7 @@ def find_split_election(service: ServiceFacts) -> list[Refusal]:
 def _advise_stop(nodes: Sequence[Node]) -> str:
     """Return which of the embedded ``nodes`` must stay down until a migration."""
     running_first = sorted(nodes, key=lambda node: not node.running)
-    surplus = _list_surplus([node.voter for node in running_first])
+    surplus = list_surplus([node.voter for node in running_first])
     if not surplus:
         return _STOP_ADVICE
     return (
@@ -126,19 +126,19 @@ def check_rollback_has_one_election(
     """
     if reason := judge_election(voters).split:
         nodes = [node for node in service.readable_nodes if node.name in [voter.name for voter in voters]]
-        return [Refusal(_ROLLBACK_CODE, reason, advise_scaling(nodes) or _advise_on_surplus(voters))]
+        return [Refusal(ROLLBACK_CODE, reason, advise_scaling(nodes) or _advise_on_surplus(voters))]
 
     read = {node.name for node in service.readable_nodes if node.config.get("leader_block")}
     hidden = list_voters_with_hidden_quorum([voter for voter in voters if voter.name in read])
     if hidden and service.can_wait(action_plan):
         found = f"A placeholder in the former leader block of {', '.join(hidden)} hides whether two nodes can lead."
         do = "Check that each node would get the same leaders, and a quorumSize above half of them."
-        refusal = Refusal(_ROLLBACK_CODE, found, f"{do} Then {CONFIRM_ADVICE}")
+        refusal = Refusal(ROLLBACK_CODE, found, f"{do} Then {CONFIRM_ADVICE}")
         return _check_autoscalers(service, voters) + service.demand_proof(action_plan, refusal)
     return _check_autoscalers(service, voters) + _note_doubt(voters)
 
 
-def _list_surplus(voters: Sequence[Voter]) -> list[str]:
+def list_surplus(voters: Sequence[Voter]) -> list[str]:
     """Return the ``voters`` without which one election covers the rest; empty if no such choice is known.
 
     All others stay, since a single node cannot win an election of three.
@@ -162,11 +162,15 @@ def _get_leaders(voter: Voter) -> frozenset[str]:
 
 def _advise_on_surplus(voters: Sequence[Voter]) -> str:
     """Return which of the ``voters`` must leave before a rollback."""
-    surplus = _list_surplus(voters)
-    if not surplus:
-        return _KEEP_ONE_ADVICE
+    surplus = list_surplus(voters)
+    return advise_on_leaving(surplus) if surplus else _KEEP_ONE_ADVICE
+
+
+def advise_on_leaving(names: Sequence[str]) -> str:
+    """Return how these nodes leave the service."""
+    them = "them" if len(names) > 1 else "it"
     return (
-        f"Shut {', '.join(surplus)} down for good, take it out of the service's group, and name it in"
+        f"Shut {', '.join(names)} down for good, take {them} out of the service's group, and name {them} in"
         " timelock_confirmed_down."
     )
 
@@ -212,7 +216,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     starts_none = all(name in left_out for name in action_plan.stop)
     if service.is_restored_by(action_plan):
         if starts_none:
-            return [Refusal(_ROLLBACK_CODE, reason, scale or _STAYS_HELD_ADVICE)]
+            return [Refusal(ROLLBACK_CODE, reason, scale or _STAYS_HELD_ADVICE)]
         return [build_note(f"{why.found} {why.do.rstrip('.')}") for why in left_out.values()]
     has_workload = any(node.workload for node in nodes)
     if request.rehearsal or (starts_none and has_workload and not service.record.has_unfinished_run):

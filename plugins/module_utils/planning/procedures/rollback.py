@@ -17,6 +17,7 @@ from ...gate.numbers import is_above, list_not_below
 from ...readings import KnownNumbers
 from ...refusal import Refusal
 from ...stores.clients.sessions import list_gaps
+from ...voters import Voter
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
 from ..checks import (
     election_checks,
@@ -115,8 +116,11 @@ def check_one_election(service: ServiceFacts, course: ActionPlan) -> Findings:
     """Refuse to give nodes their embedded files unless one election covers all that may then run."""
     if course.todo != ROLL_BACK or service.is_restored_by(course):
         return []
-    voters = election_checks.list_voters_of_rollback(service, {*course.left_out, *_without_former_file(service)})
-    return election_checks.check_rollback_has_one_election(service, course, voters)
+    return election_checks.check_rollback_has_one_election(service, course, _list_voters(service, course))
+
+
+def _list_voters(service: ServiceFacts, course: ActionPlan) -> list[Voter]:
+    return election_checks.list_voters_of_rollback(service, {*course.left_out, *_without_former_file(service)})
 
 
 def is_back(service: ServiceFacts) -> bool:
@@ -212,15 +216,51 @@ def _check_former_files(service: ServiceFacts, course: ActionPlan) -> list[Refus
     refusals = []
     without_file = set(_without_former_file(service))
     for node in service.readable_nodes:
-        version = node.config.get("version")
-        allows_one_node_only = version and parse_version(version) >= ONE_NODE_ONLY
         is_needed_without_file = node.name in without_file and node.name not in course.left_out
-        if allows_one_node_only and count > 1:
-            found = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
-            refusals.append(Refusal("reverse-multi-node", found))
+        if _allows_one_node_only(node) and count > 1:
+            found = (
+                f"The node {node.name} has AtlasDB {node.config['version']}, which runs only one embedded node. The"
+                f" service {service.name} has {count} nodes."
+            )
+            refusals.append(Refusal(election_checks.ROLLBACK_CODE, found, _advise_on_keeping_one_node(service)))
         elif is_needed_without_file:
             refusals.append(Refusal("config-missing", _NO_COPY.format(node.name), _advise_on_no_copy(service, node)))
     return refusals
+
+
+def _allows_one_node_only(node: Node) -> bool:
+    version = node.config.get("version")
+    return bool(version and parse_version(version) >= ONE_NODE_ONLY)
+
+
+def _choose_node_to_keep(service: ServiceFacts) -> Node:
+    """Return the node that is best rolled back alone: one that needs no other's vote, and has its former file."""
+    with_file = _list_nodes_with_embedded_file(service)
+    return max(service.readable_nodes, key=lambda node: (node.voter.leads_alone, node in with_file))
+
+
+def _advise_on_keeping_one_node(service: ServiceFacts) -> str:
+    """Return how the service gets down to one node with one process."""
+    kept = _choose_node_to_keep(service)
+    steps = [f"Stay on TimeLock, or roll back {kept.name} alone."]
+    if others := [name for name in service.node_names if name != kept.name]:
+        steps.append(election_checks.advise_on_leaving(others))
+    if kept.replicas > 1:
+        steps.append(f"Scale {kept.name} to 1, also in its chart, and keep any autoscaler from raising that.")
+    if not kept.voter.leads_alone:
+        steps.append(
+            f"After the rollback, {kept.name} stays down until its leader block lists no other node:"
+            f" {rejoining.SEE_LEADER_BLOCKS}."
+        )
+    return " ".join(steps)
+
+
+def list_nodes_to_leave(service: ServiceFacts) -> list[str]:
+    """Return the nodes that must leave the service, by the advice of a rollback that is refused for having several."""
+    if service.replica_count > 1 and any(map(_allows_one_node_only, service.readable_nodes)):
+        kept = _choose_node_to_keep(service)
+        return [name for name in service.node_names if name != kept.name]
+    return election_checks.list_surplus(_list_voters(service, plan_actions(service)))
 
 
 def _advise_on_no_copy(service: ServiceFacts, node: Node) -> str:

@@ -109,6 +109,13 @@ def test_several_replicas_roll_back_only_to_a_leader_block(replicas, leaders, co
     assert refusals(node, fleets.invalidated(), direction="reverse") == codes
 
 
+def test_a_workload_whose_client_runs_only_one_embedded_node_is_told_to_scale_down():
+    config = {"version": "0.910.0", "leaders_back": None}
+    service = planned(workload("timelock", config=config), fleets.invalidated(), direction="reverse")
+    assert "Scale orders-1 to 1" in service["refusals"][0]["do"]
+    assert refusals(workload("timelock", config=config, replicas=1), fleets.invalidated(), direction="reverse") == []
+
+
 @pytest.mark.parametrize(("most", "codes"), [(1, []), (3, ["workload-unsupported"])])
 def test_no_embedded_pod_without_a_leader_block_is_started_under_an_autoscaler_that_may_add_one(most, codes):
     scaled = {"replicas": 1, "autoscalers": {"horizontalpodautoscaler/orders": most}}

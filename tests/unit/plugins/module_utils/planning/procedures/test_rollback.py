@@ -122,6 +122,15 @@ def test_only_one_node_gets_an_embedded_file_if_that_has_no_leader_block(count, 
     assert not any("its configuration files" in why["do"] for why in planned[1]["nodes_left_out"].values())
 
 
+@pytest.mark.parametrize(("second_has_former", "kept", "leaving"), [(True, 1, 2), (False, 2, 1)])
+def test_the_node_to_keep_is_one_that_serves_alone_or_else_is_said_to_stay_down(second_has_former, kept, leaving):
+    made = nodes("timelock", "timelock", version="0.910.0")
+    made[1]["look"]["config"]["former"] = second_has_former
+    advice = plan(made, MIGRATED)[1]["refusals"][0]["do"]
+    assert f"roll back orders-{kept} alone. Shut orders-{leaving} down for good" in advice
+    assert ("stays down until its leader block" in advice) == second_has_former
+
+
 @pytest.mark.parametrize("began", ["reverse", "migrate"])
 def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good(began):
     made, record = nodes("held", "held"), {**BEGUN, "direction": began}
