@@ -35,13 +35,14 @@ class ActionModule(ActionBase):
                 save_verdict_for_exit(screen and [f"The report of this run: {result['page']}", *screen])
                 data["timelock_run"] = with_earlier(told, (task_vars or {}).get("timelock_run"))
                 result["summary"] = told
-                result["patch_lines"] = [] if self._task.check_mode else self._leave_patches(params, task_vars)
-                result["patches"] = patches_of(params)
-            killed = [] if self._task.check_mode else write_killed_runs_reports(params["directory"])
-            return {**result, "killed": killed}
+            result["killed"] = [] if self._task.check_mode else write_killed_runs_reports(params["directory"])
         except OSError as error:
-            found = f"{error.filename or params['directory']}: {error.strerror}"
-            return {**result, "failed": True, "msg": found}
+            result.update(failed=True, msg=f"{error.filename or params['directory']}: {error.strerror}")
+        if own:
+            # Configuration management must stay paused whatever has become of the report.
+            result["patch_lines"] = [] if self._task.check_mode else self._leave_patches(params, task_vars)
+            result["patches"] = patches_of(params)
+        return result
 
     def _leave_patches(self, params: dict, task_vars: dict) -> list[str]:
         """Write the patches from the last snapshot of each node, and return the lines that name them."""

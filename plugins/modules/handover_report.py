@@ -83,13 +83,13 @@ summary:
 patches:
   description: The paths of the run's patches, C(RUN.HOST.patch), one for each host or workload whose files it changed.
     Hosts of a service that have the same change share one file, to which the other paths are symbolic links.
-  returned: success, with O(plan)
+  returned: with O(plan)
   type: list
   elements: str
   version_added: 0.4.0
 patch_lines:
-  description: The lines that name the RV(patches) at the end of a run, at most one for hosts and one for workloads.
-  returned: success, with O(plan)
+  description: The lines that name the RV(patches) at the end of a run, and the nodes that lack theirs.
+  returned: with O(plan)
   type: list
   elements: str
   version_added: 0.6.0

@@ -51,7 +51,7 @@ class _FileDiff(NamedTuple):
 def write_patch(path: str, changes: Sequence[FileChange]) -> None:
     """Write the patch for the ``changes``, readable only by its owner. If they change nothing, remove the file.
 
-    A folder that cannot be written fails no run: the plan has warned of it, and the report says so.
+    A folder that cannot be written fails no run: the plan has warned of it, and the run's last lines say so.
     """
     file = Path(path)
     with contextlib.suppress(OSError):

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from base64 import b64encode
 
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.switching import PUT_BACK, REVERSED, SWITCHED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 
 FILE = {"path": "/srv/install.yml", "before_b64": "YTogMQo=", "after_b64": "YTogMgo="}
@@ -47,6 +49,32 @@ def test_a_node_that_was_to_change_and_is_unread_at_the_end_is_said_to_lack_its_
     plan = {"run_id": "r1", "services": {"orders": {"nodes": ["a", "b"], "diffs": {"a": "+x", "b": ""}}}}
     (line,) = leave_patches(str(tmp_path), plan, lambda _node: {"unreachable": True})
     assert line.startswith("No patch for a:")
+
+
+def test_only_the_nodes_whose_patch_could_not_be_written_are_said_to_lack_one(tmp_path):
+    too_long = "b" * 250
+    lacking, written = leave_own(tmp_path, {"a": "a: 2\n", too_long: "a: 3\n", "unchanged": "a: 1\n"})
+    assert lacking.startswith(f"No patch was written for {too_long}. Configuration management would bring the old")
+    assert written.endswith(f"this patch: {tmp_path}/r1.a.patch")
+
+
+@pytest.mark.parametrize(
+    ("how", "digest", "sibling_has_patch", "is_said"),
+    [
+        (SWITCHED, "new", False, True),
+        (SWITCHED, "new", True, False),
+        (PUT_BACK, "new", False, False),
+        (REVERSED, "as planned", False, False),
+    ],
+)
+def test_a_changed_workload_is_said_to_lack_its_patch(tmp_path, how, digest, sibling_has_patch, is_said):
+    if sibling_has_patch:
+        (tmp_path / "r1.twin.patch").touch()
+    service = {"nodes": ["web"], "digests": {"web": "as planned"}, "siblings": {"web": [{}], "twin": [{}]}}
+    probe = {"workload": {"name": "deployment/web"}, "switched": {"how": how, "run_id": "r1"}}
+    plan = {"run_id": "r1", "services": {"orders": service}}
+    lines = leave_patches(str(tmp_path), plan, lambda _node: {"digest": digest, "probe": probe})
+    assert [line.startswith("No patch was written for web. The next deployment") for line in lines] == [True] * is_said
 
 
 def test_the_next_run_leaves_the_patch_of_a_killed_one_and_a_third_leaves_none(tmp_path):
