@@ -114,9 +114,13 @@ def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding
     has_way_on = advice.do and not advice.refusals and (service.record.has_unfinished_run or action == RAISE)
     if action is None or has_way_on:
         return advice
-    if action == ACCEPT and has_move_to_record(service) and plan.drifted:
+    is_move = action == ACCEPT and has_move_to_record(service)
+    if is_move and plan.drifted:
         return advice  # What has gone wrong since may show that it was no move.
     command, refusals = _plan_repair_command(service, action, findings)
+    has_nothing_urgent = advice.do in (None, MIGRATE_FLEET_COMMAND) and not (advice.refusals or advice.start)
+    if is_move and has_nothing_urgent and not refusals:
+        return advice._replace(do=command, repair=command)
     if action == ACCEPT or any(refusal["code"] == repair.UNSUITABLE for refusal in refusals):
         return advice._replace(repair=None if refusals else command)
     return advice._replace(do=command, repair=command, refusals=refusals, again=None, start=(), stay_held=())

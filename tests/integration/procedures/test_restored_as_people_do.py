@@ -58,6 +58,34 @@ def _assert_embedded_service_is_repaired(services: Fleet, last_issued: int) -> N
 
 
 @pytest.mark.long("faults")
+@pytest.mark.parametrize("playbook", ["rehearse.yml", "migrate.yml"])
+def test_a_database_that_was_dumped_and_loaded_whole_is_recorded_and_no_later_stop_is_an_alarm(lab, tmp_path, playbook):
+    with fleet(lab, tmp_path, 1) as services:
+        (service,) = services.services
+        assert services.play(playbook).ok
+        service.stop()
+        dump = call_postgres_tool(lab, service, "pg_dump", "--format=custom")
+        call_postgres_tool(lab, service, "pg_restore", "--clean", "--if-exists", dump=dump)
+        service.start()
+        service.wait_healthy()
+        services.await_more_timestamps()
+
+        status, process = _read_status(services), service.nodes[0].process()
+        (command,) = status.commands
+        assert status.ok and "timelock_repair_action=accept" in command, status.tail
+        assert services.type(f"{command} --check").ok, status.tail
+        recorded = services.type(command)
+        assert recorded.ok and service.nodes[0].process() == process, recorded.tail
+        assert services.type(command).changed == {}
+
+        service.stop()
+        status = _read_status(services)
+        assert status.ok and "moved" not in " ".join(status.said()), status.tail
+        service.start()
+        service.wait_healthy()
+
+
+@pytest.mark.long("faults")
 def test_pg_restore_with_clean_undoes_a_closing_beside_its_record_and_the_status_prints_the_raise(lab, tmp_path):
     with fleet(lab, tmp_path, 1) as services:
         (service,) = services.services

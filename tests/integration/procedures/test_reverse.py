@@ -149,6 +149,34 @@ def test_no_node_starts_on_a_bound_that_is_live_already_while_somebody_takes_tim
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
+@pytest.mark.parametrize("servers", [3, 1], ids=["another leads", "it restarts and leads again"])
+def test_a_rollback_watches_again_if_the_leader_is_killed_as_its_watch_ends(tmp_path, servers):
+    with new_lab(tmp_path / "lab", nodes=servers) as own, fleet(own, tmp_path / "fleet", 1) as services:
+        services.set(timelock_quiet_seconds=1)
+        services.migrate()
+        with services.paused("begin-reverse_configure", playbook="reverse.yml") as run:
+            own.timelock.kill(own.timelock.leader())
+            if servers == 1:
+                own.timelock.start()
+        assert run.ok and any("has watched it again" in line for line in run.verdict), run.tail
+        services.assert_as_before()
+
+
+@pytest.mark.long("faults")
+@pytest.mark.parametrize(("nodes", "at_once"), [((2, 1, 1), 1), ((1, 1), 2)], ids=["in two waves", "side by side"])
+def test_rollbacks_whose_proofs_expire_take_their_steps_again(lab, tmp_path, nodes, at_once):
+    with fleet(lab, tmp_path, *nodes) as services:
+        settings = {"timelock_quiet_seconds": 1, "timelock_waves": [2], "timelock_steady_seconds": 0}
+        services.set(**settings)
+        services.migrate()
+        services.set(**settings, timelock_max_proof_age=PROOF_SECONDS, timelock_side_by_side=at_once)
+        with services.paused("begin-reverse_configure", playbook="reverse.yml") as run:
+            time.sleep(PROOF_SECONDS)
+        assert run.ok and any("has taken its steps again" in line for line in run.verdict), run.tail
+        services.assert_as_before()
+
+
 def _lose_timelock(lab: Lab) -> int:
     """The largest timestamp that it had given out."""
     for index in range(lab.timelock.size):

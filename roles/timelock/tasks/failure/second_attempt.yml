@@ -34,7 +34,8 @@
 - name: Clear the results of the first attempt
   ansible.builtin.set_fact:
     "{{ item }}": {}
-  loop: "{{ hostvars[inventory_hostname] | atlasdb.timelock.registered_results | list if timelock_can_continue else [] }}"
+  loop: >-
+    {{ hostvars[inventory_hostname] | atlasdb.timelock.registered_results | list if timelock_can_continue else [] }}
 
 - name: Take the steps again
   ansible.builtin.include_tasks: "{{ timelock_steps.files | first }}.yml"
