@@ -93,9 +93,10 @@ class NodeLogs:
     def read_log_files(self, began: float = 0.0) -> dict[str, list[LogEntry]]:
         """Return the new entries of the most recently written log files, by path, except those before ``began``."""
         by_path = {}
+        ends = {(size, checksum) for size, checksum in self.marks.ends} if self.marks else set()
         for path, found in self._find_log_files().items():
             if found.st_mtime >= began and (
-                entries := _drop_entries_older_than(began, self._read_new_entries(path, found))
+                entries := _drop_entries_older_than(began, self._read_new_entries(path, found, ends))
             ):
                 by_path[path] = entries
             if len(by_path) == _MAX_FILES:
@@ -133,7 +134,7 @@ class NodeLogs:
                         files[path] = found
         return dict(sorted(files.items(), key=lambda file: -file[1].st_mtime_ns))
 
-    def _read_new_entries(self, path: str, found: os.stat_result) -> list[LogEntry]:
+    def _read_new_entries(self, path: str, found: os.stat_result, ends: set[tuple[int, int]]) -> list[LogEntry]:
         size, written = found.st_size, found.st_mtime
         if self.marks is None:
             return (
@@ -143,10 +144,7 @@ class NodeLogs:
             )
         if path in self._emptied:
             return parse_log(_read_tail(path, 0, size), written)
-        # The end is found under any name, so that a rotation changes nothing.
-        begin = max(
-            (old for old, end in self.marks.ends if old <= size and _hash_last_bytes(path, old) == end), default=0
-        )
+        begin = _find_marked_end(path, size, ends)
         text, oldest = _read_tail(path, begin, size), written - _RECENT_SECONDS
         if not begin:
             is_recent = written > self.marks.at - _RECENT_SECONDS
@@ -169,6 +167,17 @@ class NodeLogs:
         if len(lines) == 1 < len(text.splitlines()) and not text.endswith("\n") and text.endswith(lines[0]):
             return ""  # the log was cut within an old line
         return "\n".join(lines)
+
+
+def _find_marked_end(path: str, size: int, ends: set[tuple[int, int]]) -> int:
+    """Return where a file of this ``size`` ended when the ``ends`` were marked, or 0 if none of them fits.
+
+    The end is found under any name, so that a rotation changes nothing.
+    """
+    # Most files have not grown. To try every end on each of them would take quadratic time.
+    if (size, _hash_last_bytes(path, size)) in ends:
+        return size
+    return max((old for old, end in ends if old < size and _hash_last_bytes(path, old) == end), default=0)
 
 
 def _drop_entries_older_than(oldest: float, entries: list[LogEntry]) -> list[LogEntry]:

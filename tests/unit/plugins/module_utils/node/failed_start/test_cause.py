@@ -9,6 +9,7 @@ import json
 import os
 import time
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import (
@@ -17,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import (
     find_secrets,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import kernel_log
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import kernel_log, logs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import (
     StartDiagnosis,
     excerpt_log,
@@ -238,3 +239,18 @@ def test_only_a_full_disk_explains_a_health_check_that_hangs_and_a_logged_error_
 )
 def test_the_root_is_named_also_if_the_first_line_of_its_message_is_empty(trace, cause):
     assert cause_in(trace, False) == cause
+
+
+def test_each_of_many_rotated_logs_is_read_a_few_times_and_only_the_new_line_counts(host, monkeypatch):
+    folder, rotated = host.folder / "log", 50
+    folder.mkdir()
+    for number in range(rotated):
+        (folder / f"orders-{number}.log").write_text("ERROR old\n" * (number + 1))
+    node_logs = logs.NodeLogs(host.node(), str(folder))
+    node_logs.mark_current_end()
+    with (folder / "orders-0.log").open("a") as grown:
+        grown.write("ERROR new\n")
+    read_bytes = Mock(wraps=logs._read_bytes)
+    monkeypatch.setattr(logs, "_read_bytes", read_bytes)
+    assert [len(entries) for entries in node_logs.read_log_files().values()] == [1]
+    assert read_bytes.call_count <= 3 * rotated
