@@ -31,7 +31,7 @@ from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_wor
 from ..plugin_utils.actions.preload import note_cassandra_in_use, preload_plugins
 from ..plugin_utils.ansible_insides.features import describe_missing_private_apis
 from ..plugin_utils.hooks.rendering import Rendering
-from ..plugin_utils.hooks.task_files import find_moved_names, has_all_variables, runs_hooks, try_task_files
+from ..plugin_utils.hooks.task_files import HOOK_PAIR, find_moved_names, has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
 from ..plugin_utils.kubernetes_binding import start_pinning_for_new_run
 
@@ -149,6 +149,9 @@ class ActionModule(Rendering, NodeAction):
         faults = [finding for finding in hooks if finding.is_refusal]
         warnings = [finding for finding in hooks if finding.kind is NOTE]
         are_sure = faults and has_all_variables(task_vars, self._task)
+        if are_sure:  # Only the plan knows whether the run can wait for a better pair of hooks.
+            look["hook_pair_faults"] = [finding.found for finding in faults if finding.concerns == HOOK_PAIR]
+            faults = [finding for finding in faults if finding.concerns != HOOK_PAIR]
         look["hook_faults"] = [finding.found for finding in faults] if are_sure else []
         if look["hook_faults"] and self._would_stop(look, task_vars):
             failing = [one.copy_with(found=f"A hook would fail: {one.found}.").as_data() for one in faults]

@@ -548,6 +548,7 @@ class NodeSnapshot(FindingData, total=False):
     taken: Stamp  # The controller's stamp from before the node was read. [0.3.0]
     hook_warnings: list[str]  # The tasks in its hooks that may fail. [0.4.0]
     hook_faults: list[str]  # The tasks in its hooks that will fail. [0.6.0]
+    hook_pair_faults: list[str]  # The after-start tasks that fail in a run without the before-stop hook. [2.0.0]
     changed: bool  # Ansible's: reading a node changes nothing.
     failed: bool  # Ansible's: the task has failed.
     unreachable: bool  # Ansible's: the host does not answer.

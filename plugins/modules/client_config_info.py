@@ -213,6 +213,13 @@ hook_faults:
   type: list
   elements: str
   version_added: 0.6.0
+hook_pair_faults:
+  description: Messages about tasks in C(atlasdb_after_start_tasks) that need what C(atlasdb_before_stop_tasks) has set,
+    and so would fail in a run that only starts the node.
+  returned: if a task in the node's hooks would fail
+  type: list
+  elements: str
+  version_added: 2.0.0
 has_stop_hook:
   description: Whether C(atlasdb_before_stop_tasks) is set for the node. Such a hook may end the sessions of others.
   returned: success

@@ -45,6 +45,7 @@ from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_wo
 from .checks.restart_effects import check_restart_is_as_intended
 from .checks.second_service import find_second_timestamp_service
 from .checks.start_checks import check_nodes_would_start, lift_accepted_risks
+from .checks.task_files import check_after_start_hook_works_alone
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
 from .checks.unlisted_nodes import find_nodes_elsewhere
@@ -88,6 +89,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     findings = [finding for check in checks for finding in check(present, course)]
     findings += check_java_options_keep_edits(present, course) + check_new_files_harm_nothing(present, course)
     findings += check_nodes_would_start(present, course) + check_restart_is_as_intended(present, course)
+    findings += check_after_start_hook_works_alone(present, course)
     if not any(finding.code in _FALLEN_BOUND_CODES for finding in findings if finding.is_refusal):
         findings += refuse_start_on_older_store(service)
     findings += _shown_by_absent(service, present, procedure, findings)

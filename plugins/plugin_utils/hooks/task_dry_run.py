@@ -11,7 +11,7 @@ no fault. Lookups count as late, since they may have effects, or read what an ea
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from enum import IntEnum
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -71,16 +71,22 @@ class TaskIteration(NamedTuple):
 class HookDryRun:
     """A dry run of a node's hooks, which evaluates their tasks in order and collects the errors that they would hit.
 
-    ``faults`` has a sentence for each task that will fail, and ``doubts`` for each that may.
+    ``faults`` has a sentence for each task that will fail, and ``doubts`` for each that may. ``output_names`` are the
+    variables that the tasks register or set.
     """
 
-    def __init__(self, templar: Templar, calling_task: Task, variables: Mapping[str, Any]):
+    def __init__(
+        self, templar: Templar, calling_task: Task, variables: Mapping[str, Any], lost_names: Collection[str] = ()
+    ):
         """Start a dry run of a node's hook tasks, inside the Ansible task ``calling_task`` that inspects the node.
 
-        The hook's tasks inherit its conditions, which hold.
+        The hook's tasks inherit its conditions, which hold. The ``lost_names`` are those of a hook that has not run. No
+        task counts as setting them unless it names them.
         """
         self.faults: list[str] = []
         self.doubts: list[str] = []
+        self.output_names: set[str] = set()
+        self._lost_names = lost_names
         self._templar = templar
         self._calling_task = calling_task
         self._late_names = {*_ALWAYS_LATE_NAMES, *(name for name in internal_names() if name.startswith(PREFIXES))}
@@ -100,7 +106,10 @@ class HookDryRun:
 
     def record_failure(self, task: Task, runs: WhetherTaskWillRun, reason: str) -> None:
         """Record that a hook's ``task`` would fail: as a sure failure if it surely runs, else as a possible one."""
-        messages = self.faults if min(runs, self._max_certainty) == WhetherTaskWillRun.SURELY else self.doubts
+        self._record(task, min(runs, self._max_certainty), reason)
+
+    def _record(self, task: Task, runs: WhetherTaskWillRun, reason: str) -> None:
+        messages = self.faults if runs == WhetherTaskWillRun.SURELY else self.doubts
         messages.append(printable(f"the task at {task.get_path()}: {brief(' '.join(reason.split())).rstrip('.')}"))
 
     def list_iterations(self, task: Task, outer: TaskIteration) -> Iterator[TaskIteration]:
@@ -143,11 +152,14 @@ class HookDryRun:
     def mark_task_outputs_unknown(self, task: Task) -> None:
         """Mark the variables that ``task`` registers or sets as not known yet, whether it runs on this node or not."""
         # From ansible-core 2.21 on, register may be a dictionary of names.
-        self.mark_variables_unknown((task.register,) if isinstance(task.register, str) else task.register or ())
+        self.output_names.update((task.register,) if isinstance(task.register, str) else task.register or ())
         if _get_module_name(task) == "set_fact":
+            self.output_names.update(task.args)
             is_open = any(is_template(name) or name.startswith("_") for name in task.args)
-            self.mark_variables_unknown(None if is_open else task.args)
-        elif _may_define_any_variable(task):
+        else:
+            is_open = _may_define_any_variable(task)
+        self.mark_variables_unknown(self.output_names)
+        if is_open:
             self.mark_variables_unknown(None)
 
     def _check_notified_handlers(self, task: Task, iteration: TaskIteration) -> None:
@@ -211,17 +223,14 @@ class HookDryRun:
             return evaluate(self._templar.copy_with_new_env(available_variables=variables))
         except AnsibleUndefinedVariable as error:
             message = str(error)
-            if (
-                iteration.runs
-                and not self._any_name_is_late
-                and self._late_names.isdisjoint(re.findall(r"'(\w+)'", message))
-            ):
+            names = set(re.findall(r"'(\w+)'", message))
+            if iteration.runs and names.isdisjoint(self._late_names):
                 # The hook of another service may set it on that host.
-                self.record_failure(
-                    task,
-                    WhetherTaskWillRun.MAYBE if "hostvars" in f"{source} {message}".lower() else iteration.runs,
-                    message,
-                )
+                runs = WhetherTaskWillRun.MAYBE if "hostvars" in f"{source} {message}".lower() else iteration.runs
+                if not self._any_name_is_late:
+                    self.record_failure(task, runs, message)
+                elif names.intersection(self._lost_names):
+                    self._record(task, runs, message)
         except (AnsibleTemplateSyntaxError, AnsibleBrokenConditionalError) as error:
             if iteration.runs:
                 self.record_failure(task, iteration.runs, str(error))

@@ -36,9 +36,14 @@ if TYPE_CHECKING:
     from ansible.playbook.task import Task
     from ansible.playbook.task_include import TaskInclude
 
-OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks")
+BEFORE_STOP, AFTER_START = "atlasdb_before_stop_tasks", "atlasdb_after_start_tasks"
+OPTIONS = (BEFORE_STOP, AFTER_START)
+
+HOOK_PAIR = "hook pair"
+"""Marks the finding that an after-start task works only if the same run has run the before-stop hook."""
 
 _MEND_IT = "Correct that task, or give the node the variable or file that the task needs."
+_NOT_CARRIED_OVER = f"It depends on a variable from {BEFORE_STOP}, which resume and abort may not run again"
 
 _TURNS = 20
 """How many items of a loop are tried."""
@@ -78,26 +83,48 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
     ``templar`` has the node's ``variables``, and ``task`` belongs to the same role. A task outside of roles is a
     user's own call of the module, which no hook follows.
     """
-    found: list[Finding] = []
     named = _read_hook_options(variables, templar)
     if not named or not HOOK_DRY_RUN.is_available() or get_task_role(task) is None:
+        return []
+    node = TaskIteration(variables, WhetherTaskWillRun.SURELY)
+    trial, found = HookDryRun(templar, task, variables), []
+    if BEFORE_STOP in named:
+        found += _try_hook(BEFORE_STOP, named[BEFORE_STOP], trial, node, task, loader)
+    if AFTER_START not in named:
         return found
-    # The second hook may use what the first one registers.
-    trial = HookDryRun(templar, task, variables)
-    for option, file in named.items():
-        files = _TaskFiles(trial, task, loader)
-        try:
-            path = os.path.abspath(os.path.expanduser(str(file)))
-            files.load(path, task, TaskIteration(variables, WhetherTaskWillRun.SURELY), ())
-        except AnsibleError as error:
-            said = f"{option} names {file}, which cannot be loaded: {describe_load_error(error)}."
-            raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
-        unseen = (f"{option} includes {printable(name)}" for name in dict.fromkeys(files.unseen))
-        found += [Finding("", include, kind=UNCHECKED) for include in unseen]
-        for kind, noted in ((REFUSAL, trial.faults), (NOTE, trial.doubts)):
-            tasks = (f"{option}, {one}" for one in dict.fromkeys(noted))
-            found += [Finding("inventory-vars-invalid", failing, _MEND_IT, kind) for failing in tasks]
-            noted.clear()
+    # A run that continues this one may only start the node, and then lacks what the first hook has set.
+    alone = HookDryRun(templar, task, variables, lost_names=frozenset(trial.output_names))
+    found += _try_hook(AFTER_START, named[AFTER_START], trial, node, task, loader)
+    if BEFORE_STOP not in named:
+        return found
+    try:
+        found_alone = _try_hook(AFTER_START, named[AFTER_START], alone, node, task, loader)
+    except Refusal as refusal:
+        found_alone = [refusal]
+    known = {finding.found for finding in found}
+    return found + [
+        finding.copy_with(found=f"{finding.found.rstrip('.')}. {_NOT_CARRIED_OVER}", concerns=HOOK_PAIR)
+        for finding in found_alone
+        if finding.found not in known and finding.kind is not UNCHECKED
+    ]
+
+
+def _try_hook(
+    option: str, file: object, trial: HookDryRun, node: TaskIteration, task: Task, loader: DataLoader
+) -> list[Finding]:
+    """Take one hook through the dry run ``trial``, which remembers the variables that the hook sets."""
+    files = _TaskFiles(trial, task, loader)
+    try:
+        files.load(os.path.abspath(os.path.expanduser(str(file))), task, node, ())
+    except AnsibleError as error:
+        said = f"{option} names {file}, which cannot be loaded: {describe_load_error(error)}."
+        raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
+    unseen = (f"{option} includes {printable(name)}" for name in dict.fromkeys(files.unseen))
+    found = [Finding("", include, kind=UNCHECKED) for include in unseen]
+    for kind, noted in ((REFUSAL, trial.faults), (NOTE, trial.doubts)):
+        tasks = (f"{option}, {one}" for one in dict.fromkeys(noted))
+        found += [Finding("inventory-vars-invalid", failing, _MEND_IT, kind) for failing in tasks]
+        noted.clear()
     return found
 
 

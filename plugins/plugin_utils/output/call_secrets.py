@@ -30,7 +30,7 @@ from .secret_words import SecretLikelihood, find_secret_words
 _MESSAGE_KEYS = (
     "msg", "found", "error", "failed", "detail", "cause", "line", "evidence", "warnings", "hook_warnings",
     "module_stdout", "module_stderr", "manager_state", "why_not_startable", "start_command", "stop_command",
-    "hook_faults", "accept_unproven", "unchecked",
+    "hook_faults", "hook_pair_faults", "accept_unproven", "unchecked",
 )  # fmt: skip
 """The keys of a result in which secrets are masked, since their text may come from another program or an option.
 

@@ -29,7 +29,7 @@ AnsibleModule({}).exit_json(ansible_facts={"pool": "web"})
 LEAVE = {"ansible.builtin.command": "echo {{ ansible_facts['hostname'] }}", "register": "left"}
 JOIN = [
     {"ansible.legacy.pools": {}},
-    {"ansible.builtin.debug": {"msg": "{{ left.stdout }} joins {{ pool }} on {{ ansible_system }}"}},
+    {"ansible.builtin.debug": {"msg": "{{ left.stdout | default('') }} joins {{ pool }} on {{ ansible_system }}"}},
     {"ansible.builtin.import_tasks": "more.yml"},
     {"ansible.builtin.set_fact": {"told": "more"}},
     {"ansible.builtin.include_tasks": TOLD},
@@ -100,8 +100,11 @@ def story(lab, tmp_path_factory):
         services.write(change)
         balancers[joining].join({"ansible.builtin.include_tasks": "{{ its }}.yml", "vars": {"its": "missing"}})
         balancers[lost].join({"ansible.builtin.debug": {}, "ansible.builtin.ping": {}})
-        balancers[later].leave({"action": "no_such_module"})
-        balancers[later].join({"ansible.builtin.debug": {"msg": "{{ ansible_facts['hostnme'] }}"}})
+        balancers[later].leave({"action": "no_such_module"}, LEAVE)
+        balancers[later].join(
+            {"ansible.builtin.debug": {"msg": "{{ ansible_facts['hostnme'] }}"}},
+            {"ansible.builtin.debug": {}, "loop": "{{ left.stdout_lines }}"},
+        )
         told.reports = folder / "library/pools.py/reports"
         told.refused = services.play("plan.yml", "-e", f"timelock_report_dir={told.reports}")
 
@@ -147,6 +150,12 @@ def test_hooks_that_cannot_be_loaded_or_cannot_work_are_refused_by_the_plan(stor
     assert "which cannot be loaded: conflicting action statements" in said(story.lost), story.refused.tail
     for words in ("atlasdb_after_start_tasks, the task at ", "join.yml:1: ", "'hostnme'", "no_such_module"):
         assert words in said(story.later), story.refused.tail
+
+
+def test_an_after_start_hook_that_needs_what_the_other_registers_is_refused_by_the_plan(story):
+    """A resume that only repeats the after-start hook could never finish."""
+    (reason,) = [reason for reason in story.refused.reasons if "'left' is undefined" in reason]
+    assert reason.startswith(f"{story.later.name}: inventory-vars-invalid: ") and "atlasdb_before_stop_tasks" in reason
 
 
 def test_the_plan_warns_of_a_folder_of_reports_that_cannot_be_written(story):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that a run which continues an unfinished one has the same hook and clean-up task files.
+"""Checks that a run which continues an unfinished one can run the same hook and clean-up task files.
 
 The record only names their files. No run takes them from there: whoever can write to a service's database could then
 have the controller run any task file. A printed command names them instead, if this controller has them: the
@@ -19,8 +19,9 @@ from ...playbook_command import Variable, format_words
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.record import TaskFiles
-from ..action_plan import RUN_ACTIONS
-from ..grouping import abbreviate_names
+from ..action_plan import RUN_ACTIONS, ActionPlan
+from ..facts import Findings, ServiceFacts
+from ..grouping import abbreviate_names, group_by_key
 from ..next_advice import NextCommandAdvice
 from ..nodes import FleetNode, config_of
 from ..service_plan import ServicePlan
@@ -31,6 +32,25 @@ TASK_FILE_OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", C
 
 IsAbsent = Callable[[str], bool]
 """Tells whether the controller is known to have no task file at a path."""
+
+
+def check_after_start_hook_works_alone(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse an after-start hook that needs the before-stop hook's variables, since no later run could finish it.
+
+    It is only a note if the run cannot wait, or the service is down: a hook must not keep it so.
+    """
+    if action_plan.todo not in RUN_ACTIONS:
+        return []
+    faults = ((fault, node.name) for node in service.nodes for fault in node.facts.get("hook_pair_faults", ()))
+    is_urgent = not service.can_wait(action_plan) or service.is_down or service.request.rolls_back_without_timelock
+    do = "Make the after-start hook find that value by itself, such as in the inventory or in a file."
+    findings: Findings = []
+    for fault, names in group_by_key(faults).items():
+        found = f"hook would fail on {', '.join(names)} in a run that continues another: {fault}."
+        findings.append(
+            build_note(f"a {found} {do}") if is_urgent else Refusal("inventory-vars-invalid", f"A {found}", do)
+        )
+    return findings
 
 
 def collect_task_files(nodes: Sequence[FleetNode]) -> TaskFiles:

@@ -15,7 +15,7 @@ from ansible.template import Templar
 from ansible.vars.manager import VariableManager
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.hooks.task_files import try_task_files
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.hooks.task_files import HOOK_PAIR, try_task_files
 
 NOTHING = [{"ansible.builtin.meta": "noop"}]
 FINE = []
@@ -188,12 +188,30 @@ def test_a_task_that_may_do_no_harm_is_only_doubted(refuse, tasks):
     assert not of_kind(REFUSAL, found) and ["typo" in doubt for doubt in of_kind(NOTE, found)] == [True]
 
 
-def test_the_second_hook_may_use_what_the_first_registers(refuse, tmp_path):
+USES_ASKED = {"debug": {}, "loop": "{{ asked.stdout_lines }}"}
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ([ASKED], [USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
+        ([{"set_fact": {"asked": {}}}], [USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
+        ([{"include_vars": "more.yml"}], [USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
+        ([ASKED], [{"service_facts": {}}, USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
+        ([{"set_fact": {"port": "beside"}}], [{"include_tasks": "{{ port }}"}], [(UNCHECKED, ""), (REFUSAL, HOOK_PAIR)]),
+        ([ASKED], [{**USES_ASKED, "ignore_errors": True}], [(NOTE, HOOK_PAIR)]),
+        ([ASKED], [ASKED, USES_ASKED], []),
+        ([ASKED], [{**USES_ASKED, "when": "asked is defined"}], []),
+        ([ASKED], [{**TYPO, "when": "asked is defined"}], [(NOTE, "")]),
+        (NOTHING, [USES_ASKED], [(REFUSAL, "")]),
+    ],
+)
+def test_the_second_hook_must_work_without_what_the_first_sets(refuse, tmp_path, first, second, expected):
     join = tmp_path / "join.yml"
-    join.write_text(yaml.safe_dump([{"debug": {"msg": "{{ asked.rc }}"}}]))
-    assert refuse([ASKED], atlasdb_after_start_tasks=str(join)) == FINE
-    (fault,) = of_kind(REFUSAL, refuse(NOTHING, "others", atlasdb_after_start_tasks=str(join)))
-    assert fault.startswith("atlasdb_after_start_tasks, ")
+    join.write_text(yaml.safe_dump(second))
+    found = refuse(first, atlasdb_after_start_tasks=str(join), **NODE)
+    assert [(finding.kind, finding.concerns) for finding in found] == expected
+    assert all(finding.found.startswith("atlasdb_after_start_tasks") for finding in found)
 
 
 def test_no_lookup_is_run(refuse, tmp_path):

@@ -61,6 +61,24 @@ def test_a_way_out_is_refused_if_the_hook_of_the_unfinished_run_now_lacks_a_vari
     assert planned({}, "resume", **given).todo == "migrate"
 
 
+@pytest.mark.parametrize(
+    ("states", "record", "is_refused"),
+    [
+        (SERVING, ENDED, True),
+        (("timelock down seen",) * 3, ENDED, False),
+        ((SERVING[0], *HELD[1:]), {}, False),
+    ],
+    ids=["serves", "is down", "is unfinished"],
+)
+def test_hooks_that_share_a_variable_refuse_only_a_rollback_that_can_wait(states, record, is_refused):
+    nodes = fleets.nodes(*states)
+    for node in nodes:
+        node["look"]["hook_pair_faults"] = ["'left' is undefined"]
+    plan = fleets.orders(nodes, fleets.invalidated(record=fleets.record(**record)), THERE, direction="reverse")
+    assert ("inventory-vars-invalid" in fleets.codes(plan)) == is_refused
+    assert any("'left'" in note for note in plan["notes"]) != is_refused
+
+
 def test_another_playbook_goes_on_with_a_note():
     plan = planned(HAD)
     assert plan.todo == "migrate" and any(f"lacks: {JOIN} (/join.yml)" in note for note in plan.notes)
