@@ -376,6 +376,10 @@ The store:
         A Cassandra keyspace has `durable_writes` off, so a power failure may undo the run's writes.
       do: |
         Run the printed `ALTER KEYSPACE`.
+    - cause: |
+        Cassandra's living nodes disagree on the schema, as they do during an upgrade.
+      do: |
+        Finish the upgrade, or else restart the nodes that differ, until `nodetool describecluster` shows one version.
   kvs-denied:
     - cause: |
         The store rejects the login, or the login lacks [a right that the run needs](privileges.md). The message says

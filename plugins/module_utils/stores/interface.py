@@ -74,6 +74,8 @@ UNDURABLE = "undurable"
 """The same, about writes that a power failure may undo. It refuses a run that can wait, and is a note to any other."""
 FOREIGN_CODE = "foreign code"
 """A Finding on another role's code that would run as the run's login. A run that can wait needs a reason for it."""
+SPLIT_SCHEMA = "split schema"
+"""A Finding that the store's living nodes disagree on the schema. It refuses a run that can wait."""
 
 SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN = "shut out", "invalidate", "restore", "let in", "open"
 """The changes that a migration and its rollback make, in this order."""

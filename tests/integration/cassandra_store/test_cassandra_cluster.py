@@ -20,7 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.cluster import table_id
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import StartingClients
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import SPLIT_SCHEMA
 from cassandra import ConsistencyLevel, OperationTimedOut
 
 from lab import processes
@@ -368,6 +368,34 @@ def test_a_living_node_that_lacks_the_records_table_is_named_and_holds_nothing_u
     store = opened(service.kvs)
     late = host_of(store, cluster.addresses[2])
     assert table_id(store._connection, "atlasdb_timelock", service.keyspace, late) is None
-    (note,) = store.check_start(StartingClients(1))
-    assert not note.is_refusal and cluster.addresses[2] in note.found
+    (split,) = (finding for finding in store.hindrances() if finding.concerns == SPLIT_SCHEMA)
+    assert not split.is_refusal and cluster.addresses[2] in split.found
     assert all(store.record() for _turn in range(6)) and store.invalidate(V, guard).after.backup == V
+
+
+def test_a_half_upgraded_cluster_is_read_and_its_split_schema_is_named_until_the_upgrade_is_finished(tmp_path, opened):
+    """Its nodes differ in the tables that hold the schema, and in the versions of the protocol that they speak."""
+    cluster = Cassandra(tmp_path, {})
+    cluster.create(cassandra_here.require("2.2"), 2)
+
+    def upgrade(node: int) -> None:
+        cluster.kill(node)
+        cluster.settings["version"] = cassandra_here.require("3.11")
+        cluster.configure(node, hints_directory=str(tmp_path / f"hints{node}"), cdc_raw_directory=str(tmp_path / "cdc"))
+        cluster.start_node(node)
+
+    def find_splits(host: str) -> list[str]:
+        store = opened({**service.kvs, "hosts": [host]})
+        return [finding.found for finding in store.hindrances() if finding.concerns == SPLIT_SCHEMA]
+
+    try:
+        cluster.start()
+        service = Service(cluster)
+        upgrade(1)
+        for host in cluster.addresses:
+            (split,) = find_splits(host)
+            assert all(address in split for address in cluster.addresses)
+        upgrade(0)
+        wait_for(lambda: not find_splits(cluster.addresses[0]), "the nodes agree")
+    finally:
+        cluster.stop()

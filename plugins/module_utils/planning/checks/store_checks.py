@@ -12,7 +12,16 @@ from ...gate.numbers import check_bound_is_highest, covers
 from ...printable import printable
 from ...readings import KnownNumbers
 from ...refusal import Refusal
-from ...stores.interface import BOUND_CHANGE, FOREIGN_CODE, FROZEN_BOUND, IDLE_SESSIONS, THE_STORE, UNDURABLE, WAY_BACK
+from ...stores.interface import (
+    BOUND_CHANGE,
+    FOREIGN_CODE,
+    FROZEN_BOUND,
+    IDLE_SESSIONS,
+    SPLIT_SCHEMA,
+    THE_STORE,
+    UNDURABLE,
+    WAY_BACK,
+)
 from ..action_plan import ActionPlan
 from ..closed_store_punches import is_from_waiting_node
 from ..facts import Findings, ServiceFacts
@@ -116,10 +125,14 @@ def check_run_state_writes_are_durable(service: ServiceFacts, action_plan: Actio
     risk = service.store.get("record_at_risk")
     if not risk or not action_plan.changes_store:
         return []
-    is_down = service.is_down or service.request.rolls_back_without_timelock
-    is_urgent = service.record.has_unfinished_run or (service.request.procedure.reactivates_bound and is_down)
+    is_urgent = service.record.has_unfinished_run or _rolls_back_to_end_outage(service)
     refusal = Refusal.from_data({**risk, "code": "kvs-record-at-risk"})
     return [build_note(f"{refusal.found} {refusal.do}", PROOF_BASIS) if is_urgent else refusal]
+
+
+def _rolls_back_to_end_outage(service: ServiceFacts) -> bool:
+    is_down = service.is_down or service.request.rolls_back_without_timelock
+    return service.request.procedure.reactivates_bound and is_down
 
 
 def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -131,6 +144,7 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
     findings: Findings = []
     procedure, takes_lock = service.request.procedure, action_plan.changes_store or bool(action_plan.turns)
     ends_embedded = procedure.starts_embedded if service.request.puts_back else procedure.ends_embedded
+    worth_waiting_for = (UNDURABLE,) if _rolls_back_to_end_outage(service) else (UNDURABLE, SPLIT_SCHEMA)
     for finding in list_replication_findings(service.store):
         of_rollback = finding.concerns == WAY_BACK
         of_bound = finding.concerns in (WAY_BACK, BOUND_CHANGE, FROZEN_BOUND, UNDURABLE)
@@ -140,7 +154,7 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
         deferred |= finding.concerns == FROZEN_BOUND and service.record.has_unfinished_run and not ends_embedded
         if concerned and finding.is_refusal and not deferred:
             findings.append(Refusal(finding.code, finding.found, finding.do, predicts_start=finding.predicts_start))
-        elif concerned and finding.concerns == UNDURABLE and service.can_wait(action_plan):
+        elif concerned and finding.concerns in worth_waiting_for and service.can_wait(action_plan):
             findings.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned and finding.concerns == FOREIGN_CODE and service.can_wait(action_plan):
             findings += service.demand_proof(action_plan, Refusal(finding.code, finding.found, finding.do))

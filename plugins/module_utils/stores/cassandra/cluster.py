@@ -10,6 +10,7 @@ import contextlib
 import json
 from collections import Counter
 from dataclasses import dataclass, replace
+from typing import Any
 
 from ...identity import Identity
 from ...refusal import Refusal
@@ -66,6 +67,17 @@ def cluster(connection: CassandraConnection) -> Identity:
     }
 
 
+def look_in_turn(connection: CassandraConnection, statement: str, parameters: tuple = (), **options: Any) -> list:
+    """The rows of a query for a table that only some nodes may have. The driver asks the nodes in turn.
+
+    A node lacks a table that was just made. During an upgrade, the nodes also keep the schema in different tables.
+    """
+    for _host in connection.hosts()[1:]:
+        with contextlib.suppress(NotUnderstood):
+            return connection.look(statement, parameters, **options)
+    return connection.look(statement, parameters, **options)
+
+
 def table_id(connection: CassandraConnection, keyspace: str, table: str, host=None) -> str | None:
     """The id of a table, or None where there is none, as any node or this ``host`` knows it."""
     query = "SELECT {} FROM {} WHERE keyspace_name = %s AND {}_name = %s"
@@ -73,7 +85,7 @@ def table_id(connection: CassandraConnection, keyspace: str, table: str, host=No
         rows = connection.look(query.format("id", "system_schema.tables", "table"), (keyspace, table), host=host)
     except NotUnderstood:  # before 3.0
         query = query.format("cf_id AS id", "system.schema_columnfamilies", "columnfamily")
-        rows = connection.look(query, (keyspace, table), host=host)
+        rows = look_in_turn(connection, query, (keyspace, table), host=host)
     return str(rows[0]["id"]) if rows else None
 
 
@@ -95,7 +107,7 @@ def default_ttl(connection: CassandraConnection, keyspace: str, table: str) -> i
     try:
         rows = connection.look(query.format("system_schema.tables", "table"), (keyspace, table))
     except NotUnderstood:  # before 3.0
-        rows = connection.look(query.format("system.schema_columnfamilies", "columnfamily"), (keyspace, table))
+        rows = look_in_turn(connection, query.format("system.schema_columnfamilies", "columnfamily"), (keyspace, table))
     return rows[0]["default_time_to_live"] if rows else 0
 
 
@@ -104,7 +116,7 @@ def skips_commit_log(connection: CassandraConnection, keyspace: str) -> bool:
     try:
         rows = connection.look(query.format("system_schema.keyspaces"), (keyspace,))
     except NotUnderstood:  # before 3.0
-        rows = connection.look(query.format("system.schema_keyspaces"), (keyspace,))
+        rows = look_in_turn(connection, query.format("system.schema_keyspaces"), (keyspace,))
     return any(not row["durable_writes"] for row in rows)
 
 
@@ -113,7 +125,8 @@ def tables(connection: CassandraConnection, keyspace: str) -> list:
     try:
         rows = connection.look("SELECT table_name FROM system_schema.tables WHERE keyspace_name = %s", (keyspace,))
     except NotUnderstood:  # before 3.0
-        rows = connection.look(
+        rows = look_in_turn(
+            connection,
             "SELECT columnfamily_name AS table_name FROM system.schema_columnfamilies WHERE keyspace_name = %s",
             (keyspace,),
         )
@@ -143,7 +156,8 @@ def replication(connection: CassandraConnection, keyspace: str) -> dict | None:
         rows = connection.look("SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = %s", (keyspace,))
         return dict(rows[0]["replication"]) if rows else None
     except NotUnderstood:  # before 3.0
-        rows = connection.look(
+        rows = look_in_turn(
+            connection,
             "SELECT strategy_class, strategy_options FROM system.schema_keyspaces WHERE keyspace_name = %s",
             (keyspace,),
         )
@@ -155,5 +169,5 @@ def keyspaces(connection: CassandraConnection) -> list:
     try:
         rows = connection.look("SELECT keyspace_name FROM system_schema.keyspaces")
     except NotUnderstood:  # before 3.0
-        rows = connection.look("SELECT keyspace_name FROM system.schema_keyspaces")
+        rows = look_in_turn(connection, "SELECT keyspace_name FROM system.schema_keyspaces")
     return [row["keyspace_name"] for row in rows]

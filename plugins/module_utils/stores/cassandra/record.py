@@ -13,7 +13,6 @@ lost answer the record is read again, and the change is repeated if it was not a
 
 from __future__ import annotations
 
-import contextlib
 import json
 import time
 import uuid
@@ -26,7 +25,7 @@ from .. import lock
 from ..interface import ANY_RUN, REJECTED
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from . import cluster as cassandra_cluster
-from .connection import TOO_FEW_REPLICAS, CassandraConnection, NotUnderstood
+from .connection import TOO_FEW_REPLICAS, CassandraConnection
 from .durability import FUTURE_WRITE_ADVICE, check_record_lasts
 from .replication import (
     count_spare_replicas,
@@ -230,12 +229,9 @@ class CassandraRecord:
         return record
 
     def _select(self, columns: str) -> list:
-        """Read the row at SERIAL. The driver asks the nodes in turn, and one may not know the table yet."""
+        """Read the row at SERIAL."""
         statement = f"SELECT {columns} FROM {self._table} WHERE bound = %s"
-        for _host in self._connection.hosts()[1:]:
-            with contextlib.suppress(NotUnderstood):
-                return self._connection.look(statement, (self._key,), serial=True)
-        return self._connection.look(statement, (self._key,), serial=True)
+        return cassandra_cluster.look_in_turn(self._connection, statement, (self._key,), serial=True)
 
     def _read(self) -> HandoverRecord | None:
         try:

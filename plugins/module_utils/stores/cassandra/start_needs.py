@@ -24,18 +24,10 @@ _ALLOWS_SMALLER_DATACENTRE_SINCE = (0, 1095, 0)
 def check_keyspace_for_start(
     connection: CassandraConnection, keyspace: str, demands: Collection[KeyspaceDemand]
 ) -> list[Finding]:
-    """Return findings if the nodes disagree on the schema, or a client with these ``demands`` rejects the keyspace."""
-    nodes = members(connection)
+    """Return findings if a client with these ``demands`` rejects the keyspace."""
     findings = []
-    # The tables do not say which nodes are down, and AtlasDB does not count those.
-    versions = {node.schema_version: node.addresses[0] for node in nodes if node.schema_version}
-    if len(versions) > 1:
-        found = f"The Cassandra nodes {' and '.join(versions.values())} have different schema versions"
-        found += ", and a starting AtlasDB waits until they agree."
-        do = "Before a run, check with nodetool describecluster that all reachable nodes have one schema version."
-        findings.append(Finding(WOULD_NOT_START, found, do, NOTE))
     settings = replication(connection, keyspace) or {}
-    datacentres = {node.datacentre for node in nodes}
+    datacentres = {node.datacentre for node in members(connection)}
     for demand in sorted(demands):
         finding = judge_replication(keyspace, settings, datacentres, demand)
         if finding and finding not in findings:

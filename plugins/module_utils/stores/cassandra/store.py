@@ -47,6 +47,7 @@ from .punch import PunchTable
 from .record import CassandraRecord
 from .rights import missing_use
 from .row import TABLE, Cell, Cells
+from .schema_agreement import check_schema_agreement
 from .sessions import list_other_sessions
 from .start_needs import check_keyspace_for_start
 
@@ -66,6 +67,7 @@ class CassandraStore(Store):
         self._keyspace = kvs.get("keyspace") or ""
         if not _KEYSPACE.match(self._keyspace):
             raise Refusal("config-invalid", f"The keyspace {self._keyspace!r} is not a valid Cassandra name.")
+        self._kvs = kvs
         self._hosts = kvs.get("hosts") or []
         self._thrift_port = kvs.get("thrift_port") or THRIFT_PORT
         self._connection = CassandraConnection(kvs)
@@ -123,7 +125,11 @@ class CassandraStore(Store):
 
     def hindrances(self) -> list[Finding]:
         cells = [] if self.read().code else self._read_cells()
-        return check_bound_lasts(self._connection, self._keyspace, cells) + self._record.hindrances()
+        return [
+            *check_schema_agreement(self._connection, self._kvs),
+            *check_bound_lasts(self._connection, self._keyspace, cells),
+            *self._record.hindrances(),
+        ]
 
     def check_start(self, clients: StartingClients) -> list[Finding]:
         return check_keyspace_for_start(self._connection, self._keyspace, clients.keyspace_demands)

@@ -12,6 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import (
     ANY_RUN,
     BOUND_CHANGE,
+    SPLIT_SCHEMA,
     THE_STORE,
     WAY_BACK,
 )
@@ -57,3 +58,19 @@ def test_what_the_store_could_not_check_is_unchecked_in_the_plan_too():
     store = fleets.store(replication=[Finding("", "Hidden.", "Do.", UNCHECKED, ANY_RUN).as_replication_entry()])
     plan = fleets.orders(found=store)
     assert Finding("", "Hidden. Do.", kind=UNCHECKED) in ServicePlan.from_result(plan).notes_as_findings
+
+
+@pytest.mark.parametrize(
+    ("state", "direction", "record", "is_refused"),
+    [
+        ("leader", "migrate", None, True),
+        ("timelock", "reverse", None, True),
+        ("timelock down seen", "reverse", None, False),
+        ("held", "migrate", fleets.record(), False),
+    ],
+)
+def test_a_split_schema_refuses_no_run_that_brings_a_service_back(state, direction, record, is_refused):
+    split = Finding("kvs-rejected", "Split.", "Do.", NOTE, SPLIT_SCHEMA).as_replication_entry()
+    store = (fleets.store if state == "leader" else fleets.invalidated)(record=record, replication=[split])
+    plan = fleets.orders(fleets.nodes(state, state, state), store, fleets.LISTED, direction=direction)
+    assert ("kvs-rejected" in fleets.codes(plan), "Split. Do." in plan["notes"]) == (is_refused, not is_refused)
