@@ -17,6 +17,7 @@ from ..module_utils.findings import NOTE, UNCHECKED, Finding
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
 from ..module_utils.operations.kvs_login_info import check_login_from_node
 from ..module_utils.operations.start_trial import NodeCalls, try_starts
+from ..module_utils.planning.checks.client_migration import AUTOMATED
 from ..module_utils.planning.reachability_request import build_default_reachability_request, get_or_retest_reachability
 from ..module_utils.planning.timelock_use import list_endpoints_to_resolve
 from ..module_utils.printable import key_name
@@ -228,6 +229,9 @@ class ActionModule(Rendering, NodeAction):
             node = NodeConfig(probe, config, rendered)
             look["start_trials"], look["content"]["logins"] = try_starts(look, node, params, calls)
 
+        if params["reach"] and _is_first_look(task_vars) and not (is_workload(params) or _leaves_namespace(params)):
+            look["unreadable_client_log"] = self._find_unreadable_client_log(task_vars)
+
         reach = None
         if not is_refused:
             reach = get_or_retest_reachability(
@@ -243,6 +247,17 @@ class ActionModule(Rendering, NodeAction):
             "login_tried": check_login_from_node(look, new_login, try_login),
             **look,
         }
+
+    def _find_unreadable_client_log(self, task_vars: dict) -> str:
+        """Return timelock_client_log if an automated migration could not read that file on the node, and else ""."""
+        if self._templar.template(task_vars.get("timelock_migration")) != AUTOMATED:
+            return ""
+        if not (path := self._templar.template(task_vars.get("timelock_client_log"))):
+            return ""
+        # The step reads the log on the host and as Ansible's user, whereas node_info sees files as the service does.
+        asked = {"path": path, "follow": True, "get_checksum": False, "get_mime": False, "get_attributes": False}
+        file = self._execute_module("ansible.legacy.stat", asked, task_vars=task_vars).get("stat", {})
+        return "" if file.get("isreg") and file.get("readable") else str(path)
 
     def _read_configuration(self, params: dict, probe: NodeInfo, task_vars: dict) -> tuple[NodeSnapshot, str | None]:
         """Return what the node's files say and would become, and the text that its template gives, if it has one."""

@@ -549,6 +549,7 @@ class NodeSnapshot(FindingData, total=False):
     hook_warnings: list[str]  # The tasks in its hooks that may fail. [0.4.0]
     hook_faults: list[str]  # The tasks in its hooks that will fail. [0.6.0]
     hook_pair_faults: list[str]  # The after-start tasks that fail in a run without the before-stop hook. [2.0.0]
+    unreadable_client_log: str  # timelock_client_log, if a run's first look could not read it; else empty. [2.0.0]
     changed: bool  # Ansible's: reading a node changes nothing.
     failed: bool  # Ansible's: the task has failed.
     unreachable: bool  # Ansible's: the host does not answer.

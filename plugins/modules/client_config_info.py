@@ -220,6 +220,12 @@ hook_pair_faults:
   type: list
   elements: str
   version_added: 2.0.0
+unreadable_client_log:
+  description: The path in C(timelock_client_log), if C(timelock_migration) is V(automated) and the node has no readable
+    file there. Otherwise empty.
+  returned: when a playbook of the collection reads a host for its plan
+  type: str
+  version_added: 2.0.0
 has_stop_hook:
   description: Whether C(atlasdb_before_stop_tasks) is set for the node. Such a hook may end the sessions of others.
   returned: success

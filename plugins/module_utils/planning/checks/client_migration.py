@@ -15,7 +15,8 @@ from ...client_config.versions import parse_version
 from ...refusal import Refusal
 from ...snapshot import NodeConfigSummary
 from ..action_plan import ActionPlan
-from ..facts import ServiceFacts
+from ..facts import Findings, ServiceFacts
+from ..grouping import group_by_key
 
 MANUAL, AUTOMATED = "manual", "automated"
 RELATIONAL_SINCE = (0, 253, 2)
@@ -40,6 +41,21 @@ def suitable(service: ServiceFacts, course: ActionPlan) -> list:
         return []
     found = unsuitable(service.request.migration, service.config)
     return [found] if found else []
+
+
+def check_client_log_is_readable(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse a timelock_client_log that cannot be read. The run would notice that only after its point of no return."""
+    if service.store_state != ACTIVE or not service.can_wait(action_plan):
+        return []
+    paths = ((path, node.name) for node in service.nodes if (path := node.facts.get("unreadable_client_log")))
+    return [
+        Refusal(
+            "inventory-vars-invalid",
+            f"timelock_client_log names {path}, which is no file that Ansible's user can read on {', '.join(names)}.",
+            "Set it to the path of the service's log on the host, or remove it to skip the check of the log.",
+        )
+        for path, names in group_by_key(paths).items()
+    ]
 
 
 def unsuitable(migration: str, config: NodeConfigSummary) -> Refusal | None:

@@ -64,6 +64,7 @@ CHECKS = (
     election_checks.check_restore_has_one_election,
     first_start.check_regenerated_configs,
     client_migration.suitable,
+    client_migration.check_client_log_is_readable,
     check_store_is_in_use,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,

@@ -198,7 +198,11 @@ USES_ASKED = {"debug": {}, "loop": "{{ asked.stdout_lines }}"}
         ([{"set_fact": {"asked": {}}}], [USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
         ([{"include_vars": "more.yml"}], [USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
         ([ASKED], [{"service_facts": {}}, USES_ASKED], [(REFUSAL, HOOK_PAIR)]),
-        ([{"set_fact": {"port": "beside"}}], [{"include_tasks": "{{ port }}"}], [(UNCHECKED, ""), (REFUSAL, HOOK_PAIR)]),
+        (
+            [{"set_fact": {"port": "beside"}}],
+            [{"include_tasks": "{{ port }}"}],
+            [(UNCHECKED, ""), (REFUSAL, HOOK_PAIR)],
+        ),
         ([ASKED], [{**USES_ASKED, "ignore_errors": True}], [(NOTE, HOOK_PAIR)]),
         ([ASKED], [ASKED, USES_ASKED], []),
         ([ASKED], [{**USES_ASKED, "when": "asked is defined"}], []),

@@ -194,7 +194,9 @@ def test_the_time_of_an_error_counts_in_any_zone(host, layout, zone, entries, ag
 @pytest.mark.parametrize(
     ("entries", "restarts"),
     [
-        ({50: IS_UP, 30: IS_UP, 5: IS_UP}, 2), ({50: IS_UP, 30: STOPS, 5: IS_UP}, None), ({6: IS_UP, 5: IS_UP}, None),
+        ({50: IS_UP, 30: IS_UP, 5: IS_UP}, 2),
+        ({50: IS_UP, 30: STOPS, 5: IS_UP}, None),
+        ({6: IS_UP, 5: IS_UP}, None),
         ({50: IS_UP, 49: ("INFO", "org.eclipse.jetty.server.Server", "Started @1ms", ""), 5: IS_UP}, 1),
     ],
     ids=["crashed", "stopped", "two transaction managers", "AtlasDB and Jetty"],

@@ -51,6 +51,17 @@ def test_that_a_client_does_nothing_speaks_only_against_its_migration():
     assert fleets.orders(migrated, fleets.invalidated(), fleets.LISTED, direction="reverse")["todo"] == "reverse"
 
 
+def test_an_unreadable_log_refuses_only_a_run_that_would_read_it_and_can_wait():
+    def codes(modes, store):
+        nodes = fleets.of_modes(*modes, migration="automated")
+        nodes[0]["look"]["unreadable_client_log"] = "/var/log/ordres.log"
+        return fleets.codes(fleets.orders(nodes, store))
+
+    assert codes(["leader"] * 3, fleets.store()) == ["inventory-vars-invalid"]
+    assert codes(["timelock", "held", "held"], fleets.store(record=fleets.record(own_migration=True))) == []
+    assert "inventory-vars-invalid" not in codes(["leader"] * 3, fleets.invalidated())
+
+
 @pytest.mark.parametrize(
     ("lines", "version", "store", "is_believed"),
     [
