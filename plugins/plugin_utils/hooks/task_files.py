@@ -43,7 +43,7 @@ HOOK_PAIR = "hook pair"
 """Marks the finding that an after-start task works only if the same run has run the before-stop hook."""
 
 _MEND_IT = "Correct that task, or give the node the variable or file that the task needs."
-_NOT_CARRIED_OVER = f"It depends on a variable from {BEFORE_STOP}, which resume and abort may not run again"
+_NOT_CARRIED_OVER = f"It depends on a variable from {BEFORE_STOP}, which a later run may skip"
 
 _TURNS = 20
 """How many items of a loop are tried."""

@@ -46,7 +46,7 @@ def check_after_start_hook_works_alone(service: ServiceFacts, action_plan: Actio
     do = "Make the after-start hook find that value by itself, such as in the inventory or in a file."
     findings: Findings = []
     for fault, names in group_by_key(faults).items():
-        found = f"hook would fail on {', '.join(names)} in a run that continues another: {fault}."
+        found = f"hook would fail on {', '.join(names)} if a later run had to finish this one: {fault}."
         findings.append(
             build_note(f"a {found} {do}") if is_urgent else Refusal("inventory-vars-invalid", f"A {found}", do)
         )
