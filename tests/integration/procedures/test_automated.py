@@ -27,7 +27,7 @@ def test_a_mistyped_client_log_is_refused_by_the_plan_until_it_is_corrected(lab,
         services.set(timelock_migration="automated", timelock_client_log=f"{CLIENT_LOG}s")
         (reason,) = services.play("plan.yml").reasons
         assert f"inventory-vars-invalid: timelock_client_log names {node.log_path}s," in reason
-        services.set(timelock_client_log=CLIENT_LOG)
+        services.set(timelock_migration="automated", timelock_client_log=CLIENT_LOG)
         corrected = services.play("plan.yml")
         assert corrected.ok, corrected.tail
 
