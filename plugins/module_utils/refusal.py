@@ -374,8 +374,8 @@ CODES = {
     "rename-not-migrated": "Migrate the service first: only a service on TimeLock can be renamed.",
     "rename-unfinished": "Finish the service's unfinished rename first, or abort it.",
     "reverse-multi-node": (
-        "Stay on TimeLock: this AtlasDB version cannot run several nodes with embedded timestamps. To roll back all the"
-        " same, first reduce the service to one node, or one replica."
+        "Stay on TimeLock, or keep one node or one replica. Shut the others down for good, take them out of the"
+        " service's group, and name them in timelock_confirmed_down."
     ),
 }
 

@@ -121,6 +121,10 @@ The nodes' configuration:
       do: |
         Move the setting into the node's file, and restart the node without the option.
     - cause: |
+        The edit would add a line break to a value that begins with `|` or `>`, because the file ends inside it.
+      do: |
+        Change the value's first line as the message says.
+    - cause: |
         The collection finds no AtlasDB block in the file, or finds two.
       do: |
         Say where the block is, in `atlasdb_config_root`.
@@ -646,10 +650,9 @@ TimeLock:
         A rollback or a rename has stopped every node, but some client outside the inventory still takes timestamps from
         the service's namespace.
     - cause: |
-        TimeLock's leader changed while the run was checking that nobody uses the namespace, so the check proved
-        nothing.
+        TimeLock's leader changed during each check that nobody uses the namespace, until no time was left for another.
       do: |
-        Nothing needs fixing. Run the printed command.
+        Find the cause of the elections in TimeLock's logs. If there was only one, raise `timelock_max_proof_age`.
     - cause: |
         The nodes already serve with embedded timestamps again, but another client still takes timestamps from the
         service's namespace. TimeLock's counter has reached the nodes' bound, so the two may issue the same timestamps.
