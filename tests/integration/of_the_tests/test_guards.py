@@ -260,11 +260,11 @@ GUARDS = {
         f"{STEPS}::test_the_idle_period_passes_during_a_failed_start_unless_somebody_takes_a_timestamp", "True",
     ),
     "the_quiet_period_passes": Guard(
-        "procedures/leave_namespace.py", "quiet_seconds=context.outage_context.quiet_wait",
-        f"{STEPS}::test_the_whole_quiet_period_passes_before_any_node_is_configured", "quiet_seconds=0",
+        "procedures/leave_namespace.py", "idle.left, context.outage_context.quiet_wait",
+        f"{STEPS}::test_the_whole_quiet_period_passes_before_any_node_is_configured", "idle.left, 0",
     ),
     "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
-        "procedures/leave_namespace.py", "quiet_since=idle.left, ",
+        "procedures/leave_namespace.py", "quiet_since=since, ",
         f"{STEPS}::test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found", "",
     ),
     "an_idle_client_is_found_by_what_it_writes_down": Guard(
@@ -505,7 +505,8 @@ GUARDS = {
     ),
     # TimeLock's client
     "a_way_back_begins_only_when_nobody_uses_timelock": Guard(
-        "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
+        "timelock/cluster.py", "if is_namespace_idle(earlier, later):", f"{UNITS}/timelock/test_timelock_info.py",
+        "if True:",
     ),
     "a_fast_forward_is_read_back": Guard(
         "timelock/cluster.py", "if not is_above(fresh, timestamp):",
