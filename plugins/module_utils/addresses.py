@@ -51,7 +51,7 @@ def resolve_in_order(host: str) -> list[str]:
         answers = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError):
         return []
-    return list(dict.fromkeys(spelled(str(answer[4][0]).split("%")[0]) for answer in answers))
+    return list(dict.fromkeys(spelled(str(answer[4][0]).partition("%")[0]) for answer in answers))
 
 
 class AddressSet:

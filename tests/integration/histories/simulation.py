@@ -42,7 +42,7 @@ _ADVICE_TO_RETIRE = (
 )
 _ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
 _ADVICE_BEFORE_ANY_COMMAND = "It stays held|On the host of|Correct atlasdb_service_ports"
-_ADVICE_TO_REPEAT = "Nothing needs fixing|If that happens in the next run too|Try again"
+_ADVICE_TO_REPEAT = "Nothing needs fixing|If that happens in the next run too|Try again|nobody releases the node"
 _READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
@@ -222,7 +222,9 @@ class Simulation:
         """Raise Violation if a run has left its service down, only advises to repeat it, and has not done so itself."""
         is_ended_run = not (self.screen.refused or text.startswith(_READ_ONLY))
         has_repeated = "The run has taken its steps again" in self.screen.text
-        advice = re.search(_ADVICE_TO_REPEAT, self.screen.text)
+        # A node that somebody has released by hand may be left to a start by hand.
+        offers_run = any(offer.is_a_run for offer in self.screen.offers)
+        advice = offers_run and re.search(_ADVICE_TO_REPEAT, self.screen.text)
         if is_ended_run and advice and not has_repeated and self._missing() and not self._count_serving():
             raise Violation(f"a run ends with its service down, and only advises to repeat it: {advice[0]}")
 

@@ -218,7 +218,7 @@ def test_a_plan_shows_how_the_configuration_files_would_change(story):
     assert not [line for line in lines if "\n" in line]
 
 
-def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan_its_estimate(story):
+def test_a_rehearsal_puts_services_back_fast_forwards_nothing_and_gives_the_plan_its_estimate(story):
     told, planned = story.rehearsal, "\n".join(story.runs["all"].said() + story.runs["one"].said())
     assert told.run.ok and not told.not_restarted, told.run.tail
     for after, before in zip(told.after, told.before, strict=True):
@@ -228,7 +228,8 @@ def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan
             assert changed and all(re.search("_timestamp|last_allocated", line) for line in changed), changed
     assert "2 services rehearsed" in told.page
     for name, service in told.report["services"].items():
-        assert not [target for target in told.calls if name in target]
+        asked = {target.rpartition("/")[2] for target in told.calls if name in target}
+        assert asked == {"ping", "fresh-timestamp"}
         assert f"{name}: note: a run has closed the store" in planned
         assert service["end"]["ts"] and service["end"]["outage_seconds"]
         assert re.search(rf"{name}: rehearsed at \S+, estimate: [\d.]+ s until all nodes serve", planned)

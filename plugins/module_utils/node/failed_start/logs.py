@@ -93,7 +93,7 @@ class NodeLogs:
     def read_log_files(self, began: float = 0.0) -> dict[str, list[LogEntry]]:
         """Return the new entries of the most recently written log files, by path, except those before ``began``."""
         by_path = {}
-        ends = {(size, checksum) for size, checksum in self.marks.ends} if self.marks else set()
+        ends = {(end[0], end[1]) for end in self.marks.ends} if self.marks else set()  # JSON has made lists of them.
         for path, found in self._find_log_files().items():
             if found.st_mtime >= began and (
                 entries := _drop_entries_older_than(began, self._read_new_entries(path, found, ends))

@@ -120,7 +120,8 @@ def require_intact(beside: Beside, marker: HoldMarker | None) -> HoldMarker:
     """The marker. Raises Refusal proof-missing if the node is not held, hold-impossible if its hold was
     overwritten."""
     if marker is None:
-        raise Unproved(f"The node is not held: its marker file {beside.marker} is missing.")
+        do = "Make sure that nobody releases the node by hand during a run, and type the printed command."
+        raise Unproved(f"The node is not held: its marker file {beside.marker} is missing.", do=do)
     if not is_intact(beside, marker):
         raise refuse_rewritten(beside)
     return marker
