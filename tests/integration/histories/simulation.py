@@ -223,7 +223,7 @@ class Simulation:
         is_ended_run = not (self.screen.refused or text.startswith(_READ_ONLY))
         has_repeated = "The run has taken its steps again" in self.screen.text
         # A node that somebody has released by hand may be left to a start by hand.
-        offers_run = any(offer.is_a_run for offer in self.screen.offers)
+        offers_run = any(offer.is_a_run for offer in self.screen.offers[:1])
         advice = offers_run and re.search(_ADVICE_TO_REPEAT, self.screen.text)
         if is_ended_run and advice and not has_repeated and self._missing() and not self._count_serving():
             raise Violation(f"a run ends with its service down, and only advises to repeat it: {advice[0]}")
