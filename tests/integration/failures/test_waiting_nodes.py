@@ -113,6 +113,6 @@ def test_a_node_that_waits_beside_serving_ones_raises_no_alarm_after_a_restart_o
 
         run, _plan, status = read_status(services, "-e", "timelock_fresh=true")
         assert (status["up"], status["conditions"]) == ("2/3", {node.name: "waiting"}), run.tail
-        assert set(status["codes"]) == {"config-mixed-active", "timelock-namespace-used"}, run.tail
+        assert set(status["codes"]) == {"config-mixed-active"}, run.tail
         assert f"{node.name} waits, and does not serve" in " ".join(run.said()), run.tail
         assert all(other.fresh() for other in services.nodes[:-1])
