@@ -30,8 +30,9 @@ build_ignore:
   - Makefile
   - REUSE.toml
   - changelogs/fragments
+  - collections
   - extensions
-  - ruff.toml
+  - pyproject.toml
   - tests
   # What tools make in the checkout.
   - .ansible
@@ -44,6 +45,6 @@ build_ignore:
   - .venv
   - build
   - changelogs/.plugin-cache.yaml
-  - collections
   - playbooks/collections
+  - uv.lock
   - "*.log"

@@ -16,8 +16,12 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
-SEED = os.environ.setdefault("FIRST_SEED", "0")
-"""What drawn tests begin with. tools/environment.sh derives it from the commit."""
+from run import enter_environment
+
+enter_environment()
+
+SEED = os.environ["FIRST_SEED"]
+"""What drawn tests begin with."""
 
 # Neither has a time limit. The few examples are always the same, since the tests of guards rely on them.
 settings.register_profile("few", settings.get_profile("ci"), max_examples=10)

@@ -9,9 +9,10 @@ Code decides by a finding's ``kind``, ``code`` and ``concerns``. Its sentences a
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from enum import Enum
-from typing import Any, Mapping, TypedDict
+from typing import Any, TypedDict
 
 from .printable import printable
 

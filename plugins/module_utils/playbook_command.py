@@ -16,7 +16,7 @@ import re
 import shlex
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple, Tuple, Union
+from typing import NamedTuple, Union
 
 NO_TEMPLATE_KEY = "__ansible_unsafe"
 """The key of a JSON object whose text Ansible never renders as a template. It is JSON's spelling of ``!unsafe``."""
@@ -34,7 +34,7 @@ class Template:
     text: str
 
 
-Value = Union[str, int, float, None, Template, Tuple["Value", ...]]
+Value = Union[str, int, float, None, Template, tuple["Value", ...]]
 
 
 @dataclass(frozen=True)

@@ -9,9 +9,7 @@ from __future__ import annotations
 import math
 import secrets
 import signal
-import sys
 from collections import Counter
-from pathlib import Path
 
 import psycopg
 import pytest
@@ -21,8 +19,6 @@ from lab.postgres import Postgres, temporary_server
 from tools.checks import durations
 from tools.checks.parts import PARTS
 
-# What the tests share lies in support/, and pytest imports a file without its folder.
-sys.path.insert(0, str(Path(__file__).parent))
 pytest.register_assert_rewrite("support.fleets.fleet", "support.databases.store_contract", "support.fleets.workloads")
 
 ALL = "all"
@@ -39,18 +35,10 @@ def pytest_configure(config):
     signal.signal(signal.SIGINT, signal.default_int_handler)
     # Under nohup they would ignore a closed terminal too.
     signal.signal(signal.SIGHUP, signal.SIG_DFL)
-    config.addinivalue_line(
-        "markers",
-        "refuses(code, ...): a test that makes mistakes of these codes, and looks at the whole world before and after",
-    )
-    config.addinivalue_line(
-        "markers", "kills_at(task, ...): a test that kills runs before and after these tasks, which few runs come to"
-    )
     from support.fleets.fleet import Fleet  # only now are its assertions rewritten
 
     # CI tells each story with the README's inventory. The long parts repeat them with health URLs and ports.
     Fleet.names_health = bool(config.getoption("long"))
-    config.addinivalue_line("markers", "long(part): a test of this part of `make test-long`, and not of CI")
 
 
 def _part(item: pytest.Item) -> str | None:

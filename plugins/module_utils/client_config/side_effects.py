@@ -9,7 +9,6 @@ from __future__ import annotations
 import shlex
 import stat
 from collections.abc import Collection, Iterator
-from typing import Tuple
 
 from ..findings import Finding
 from ..printable import key_name
@@ -17,7 +16,7 @@ from ..snapshot import ConfigFileInfo
 from .documents import DocumentNode, Mapping, Scalar, Sequence, is_null, parse, resolved
 from .redaction import count_plain_secrets
 
-_KeyPath = Tuple[str, ...]
+_KeyPath = tuple[str, ...]
 
 
 class _Comparison:

@@ -10,16 +10,16 @@ import itertools
 import json
 import re
 from collections.abc import Iterator, Sequence
-from typing import Any, Callable, Dict, List, NamedTuple
+from typing import Any, Callable, NamedTuple
 
 from ..findings import NO_PROGRAM
 from ..node.commands.program import ProgramResult
 from ..playbook_command import format_words
 from ..refusal import Refusal
 
-ApiObject = Dict[str, Any]
+ApiObject = dict[str, Any]
 """A Kubernetes API object, or a part of one, as parsed from JSON."""
-CommandRunner = Callable[[List[str], str, float], ProgramResult]
+CommandRunner = Callable[[list[str], str, float], ProgramResult]
 """A function that runs a command with a standard input and a timeout. It raises TimeoutError or another OSError.
 
 The action provides it, since ansible-test forbids ``subprocess`` in ``module_utils``.

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from operator import itemgetter
-from typing import List
 
 from ..bound import BUFFER
 from .checks.closed_store import was_timelock_blocked_since_rollback
@@ -21,7 +20,7 @@ from .facts import ServiceFacts
 from .nodes import Node
 from .store_snapshot import PunchedTimestamp, PunchHistory
 
-Punches = List[PunchedTimestamp]
+Punches = list[PunchedTimestamp]
 """Punches in the order of their dates."""
 
 _MINUTE_MS = 60_000

@@ -6,10 +6,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Callable, List, Mapping
+from typing import Any, Callable
 
 from ..bound import ACTIVE, INVALIDATED
 from ..findings import Finding, build_accepted_risk_note
@@ -42,7 +42,7 @@ from .service_state import (
 )
 from .store_snapshot import StoreSnapshot, is_timestamp_table_empty
 
-Findings = List[Finding]
+Findings = list[Finding]
 """The result of a check: a list of refusals and notes."""
 
 AWAY = (

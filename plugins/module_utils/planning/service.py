@@ -6,9 +6,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from types import ModuleType
-from typing import Iterable, cast
+from typing import cast
 
 from ..findings import Finding
 from ..gate.starts import LEFT_SOURCE, check_one_source

@@ -10,7 +10,8 @@ Ansible and the journal carry a service's plan as a dictionary: ``ServicePlan.re
 
 from __future__ import annotations
 
-from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal, NamedTuple, TypedDict, Union
 
 from ..findings import Finding, FindingData
 from ..identity import Identity

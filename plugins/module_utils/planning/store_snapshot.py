@@ -6,7 +6,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping, Optional, TypedDict
+from collections.abc import Mapping
+from typing import Any, Optional, TypedDict
 
 from ..findings import Finding, FindingData
 from ..identity import Identity

@@ -9,9 +9,9 @@ The fields of a result are the keys of handover_step's RETURN, which explains th
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields
-from typing import Any, Mapping, TypeVar, get_type_hints
+from typing import Any, TypeVar, get_type_hints
 
 from ..run.operation import Result
 from ..stores.record import RecordedRunState, RunLockHolder

@@ -10,7 +10,7 @@ Their order and their titles stand in the role's task file of each procedure, an
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from functools import lru_cache
+from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -157,7 +157,7 @@ STOP_STEPS = ("stop", "quiet_stop")
 _ROLE_TASKS_DIR = Path(__file__).parents[3] / "roles/timelock/tasks"
 
 
-@lru_cache(maxsize=None)
+@cache
 def _load_step_includes(procedure: str) -> dict[str, Mapping[str, Any]]:
     """Read the procedure's Ansible task file, and return the task that begins each step, in order, by step name.
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import wraps
 from inspect import unwrap
-from typing import Any, Callable, Dict, NamedTuple, TypeVar, cast
+from typing import Any, Callable, NamedTuple, TypeVar, cast
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -21,7 +21,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ..proofs import REASONS, require_reason
 from ..refusal import Refusal
 
-Result = Dict[str, Any]
+Result = dict[str, Any]
 """What a module returns, by the keys of its documentation."""
 
 Operation = Callable[..., Result]

@@ -13,12 +13,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Dict, TypedDict
+from typing import Any, TypedDict
 
 from ..identity import Identity
 from .clients.poolers import Pooler
 
-TaskFiles = Dict[str, Dict[str, str]]
+TaskFiles = dict[str, dict[str, str]]
 """The paths of hooks and clean-up on the controller, by option and node."""
 
 

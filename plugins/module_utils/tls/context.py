@@ -14,7 +14,8 @@ from __future__ import annotations
 import ssl
 import sys
 import time
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from . import der
 from .certificates import DSA, EC, RSA, RSA_PSS, parse_algorithm_identifier

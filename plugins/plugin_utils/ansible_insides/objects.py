@@ -121,5 +121,5 @@ def get_included_role_and_files(include: IncludeRole) -> list[str]:
 def copy_include_with_role_and_files(include: IncludeRole, role: str, files: list[str]) -> IncludeRole:
     """Return a copy of the include_role task ``include`` that names another role and other files."""
     copied = include.copy()
-    copied._role_name, copied._from_files = role, dict(zip(include._from_files, files))
+    copied._role_name, copied._from_files = role, dict(zip(include._from_files, files, strict=False))
     return copied

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from functools import lru_cache
+from functools import cache
 from math import isfinite
 from typing import Any, NamedTuple
 
@@ -41,7 +41,7 @@ class ValueKind(NamedTuple):
 OPTION_NAMES = frozenset(OPTIONS)
 
 
-@lru_cache(maxsize=None)
+@cache
 def _passes_ansible_validation(value: Any, of_type: str, elements: str | None, choices: tuple[str, ...] | None) -> bool:
     """Return whether Ansible's argument validator accepts ``value`` for the given type, elements and choices.
 

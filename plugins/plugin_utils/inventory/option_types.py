@@ -11,12 +11,12 @@ run: see preload.py.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, Dict
+from typing import Any
 
 from ...module_utils.typed_values import to_boolean, to_number, to_numbers
 from .internal_variables import COLLECTION, read_yaml
 
-OptionSpec = Dict[str, Any]
+OptionSpec = dict[str, Any]
 """The declaration of one option in a role's argument spec."""
 
 

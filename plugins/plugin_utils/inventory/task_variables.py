@@ -10,8 +10,8 @@ parameters set. Every option of another host is therefore read through ``add_tas
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, Mapping, cast
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any, cast
 
 from ansible.errors import AnsibleError
 from ansible.vars.hostvars import HostVars, HostVarsVars

@@ -79,7 +79,7 @@ def register_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -
         append_json_line(_SECRETS_FILE, new)
 
 
-def mask_secrets_in_result(result: Value) -> Value:
+def mask_secrets_in_result[Value](result: Value) -> Value:
     """Return a task's ``result`` with the registered secrets masked in its message fields, at any depth."""
     secrets = _list_secrets_to_mask(SecretLikelihood.POSSIBLE)
     return cast(Value, _mask_nested_messages(result, secrets, is_message=False)) if secrets else result

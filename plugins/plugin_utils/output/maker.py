@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import platform
 import socket
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from ansible.release import __version__ as ansible_version
 
@@ -30,4 +30,4 @@ def made_by() -> dict:
 
 def now() -> str:
     """This moment, as ISO 8601."""
-    return datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+    return datetime.now(UTC).isoformat(timespec="milliseconds")

@@ -104,7 +104,7 @@ def _find_possibly_secret_arguments(command: str, is_strict: bool) -> Iterator[s
     Unless ``is_strict``, short ordinary words are left out too.
     """
     for words in (*_split_like_a_shell(command), _SHELL_TOKEN.findall(command)):
-        for before, word in zip(["", *words], words):
+        for before, word in zip(["", *words], words, strict=False):
             if before in _WORDS_BEFORE_PASSWORD and not word.startswith(("-", "%", "/")):
                 yield word
             elif word.startswith(_WORDS_BEFORE_PASSWORD[:2]):

@@ -18,7 +18,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from functools import cache
 from multiprocessing.process import BaseProcess
 from typing import TYPE_CHECKING, NamedTuple
@@ -111,7 +111,7 @@ def _describe_waits(running: _RunningTask, now: float) -> list[str]:
     task = Task.from_ansible(running.task)
     if task.module in _SPEAK_FOR_THEMSELVES or not is_run_by_collection(running.task):
         return []
-    since = datetime.now(timezone.utc) - timedelta(seconds=now - running.began)
+    since = datetime.now(UTC) - timedelta(seconds=now - running.began)
     by_service = group_by_key((_read_service(running.task, worker.host), worker) for worker in running.workers)
     lines = []
     for service, workers in by_service.items():

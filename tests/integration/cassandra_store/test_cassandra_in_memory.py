@@ -35,6 +35,8 @@ from support.databases.fake_cassandra import FakeCassandra
 from support.databases.store_contract import Contract, V, W, take
 from support.databases.stores import opened, refused
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["opened"]
 
 ONE = Guard("one", 1)

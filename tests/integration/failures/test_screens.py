@@ -11,6 +11,8 @@ import pytest
 
 from histories.kept_screens import EXAMPLE, FOLDER, PAGES, SCREENS, cut_examples, make_screen
 
+pytestmark = pytest.mark.quick
+
 FIRST_LINE_OF_A_SCREEN = re.compile(r"^    (?:SERVICE  |\w+ is (?:up|down)|\w+: (?:migrated|rolled back),).*", re.M)
 
 

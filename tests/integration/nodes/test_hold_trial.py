@@ -7,7 +7,11 @@ from __future__ import annotations
 
 import shlex
 
+import pytest
+
 from nodes.test_node_modules import done, make, refused
+
+pytestmark = pytest.mark.quick
 
 __all__ = ["make"]
 

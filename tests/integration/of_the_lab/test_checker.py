@@ -15,6 +15,8 @@ from hypothesis import example, given, strategies as st
 from lab.checker import check_folder, judge
 from lab.journal import Journal, JournalError, Origin, Requests, read_file
 
+pytestmark = pytest.mark.quick
+
 
 def history(*processes):
     """Each process: (node, mode, [(start, end, lower, upper), ...])."""

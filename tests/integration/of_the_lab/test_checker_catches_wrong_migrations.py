@@ -29,7 +29,9 @@ with_two_nodes = pytest.mark.parametrize("service", [2], indirect=True, ids=["tw
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(one, marks=() if one == POSTGRES else pytest.mark.long("lab")) for one in VERSIONS],
+    params=[
+        pytest.param(one, marks=pytest.mark.quick if one == POSTGRES else pytest.mark.long("lab")) for one in VERSIONS
+    ],
 )
 def kind(request):
     """The store of the services."""

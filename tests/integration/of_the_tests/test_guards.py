@@ -552,6 +552,7 @@ GUARDS = {
 """By what the argument trusts."""
 
 
+@pytest.mark.quick
 def test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs(monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "tests/tools")
     from checks import suites
@@ -570,7 +571,7 @@ def noticed(request, tmp_path_factory):
     chosen = [item.callspec.params["name"] for item in request.session.items if "noticed" in item.fixturenames]
     folder = tmp_path_factory.mktemp("guards")
     (folder / GUARDS_FILE).write_text(json.dumps({name: GUARDS[name] for name in chosen}))
-    places = os.pathsep.join(str(ROOT / name) for name in (".build/checkout", "tests", "tests/integration"))
+    places = os.pathsep.join(str(ROOT / name) for name in ("collections", "tests", "tests/integration"))
     settings = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
     options = ["-p", "support.of_the_tests.without_guards", f"--guards={folder}", "-q", "--tb=no"]
     options += ["--hypothesis-profile=few"]

@@ -109,6 +109,7 @@ def test_without_any_one_of_them_the_plan_sees_it(fenced, opened, number):
     assert seen["state"]["missing_rights"] or "refusal" in seen["trial"] or seen["trial"]["missing"]
 
 
+@pytest.mark.quick
 def test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes(locked):
     pool = [locked.session() for _number in range(8)]
     before = change(locked, "disabled", check_mode=True)
@@ -127,6 +128,7 @@ def test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_ch
     assert not change(locked, "enabled")["changed"]
 
 
+@pytest.mark.quick
 def test_a_run_that_has_lost_its_lock_shuts_nobody_out_and_lets_nobody_in(locked):
     session = locked.session()
     assert refused(lambda: change(locked, "disabled", epoch=2, node_proofs=[], nodes=[])).code == "operator-lock-lost"
@@ -142,6 +144,7 @@ def test_nobody_is_shut_out_before_all_nodes_are_proved_held_and_gone(locked):
     assert may_log_in(locked)
 
 
+@pytest.mark.quick
 def test_nobody_is_let_in_again_to_a_store_that_is_invalidated(locked):
     change(locked, "disabled")
     rename = "ALTER TABLE _timestamp RENAME {} TO {}"

@@ -28,6 +28,8 @@ from support.databases.stores import opened, refused
 from support.fleets.module_calls import call
 from support.node_parts.host import wait_for
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["handover", "opened"]
 
 BOUND, ABOVE = 1010001, 9000000

@@ -25,6 +25,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch impo
 from lab import controller_python
 from support.fleets.module_calls import ansible, call
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["ansible"]
 
 NODES = ["n1", "n2"]

@@ -120,6 +120,7 @@ def test_no_variable_of_whoever_runs_this_and_no_file_in_their_home_changes_the_
     assert os.popen("echo $PGHOSTADDR").read() == "127.0.0.2\n"
 
 
+@pytest.mark.quick
 def test_several_connections_at_once_are_all_made_without_the_environment(database, opened, monkeypatch):
     monkeypatch.setenv("PGSERVICE", "elsewhere")
     found = []

@@ -99,6 +99,7 @@ def as_dba(database, **more) -> dict:
     return {**database.kvs, "user": "postgres", "password": password, "service_user": "orders", **more}
 
 
+@pytest.mark.quick
 def test_every_effect_is_on_the_table_of_the_service_whatever_the_login_itself_finds(two_tables, opened):
     store = opened(as_dba(two_tables))
     assert store.read().bound == RIGHT
@@ -114,6 +115,7 @@ def test_every_effect_is_on_the_table_of_the_service_whatever_the_login_itself_f
     assert two_tables.run_as_superuser("SELECT bound FROM atlasdb_timelock.record") == [("orders._timestamp",)]
 
 
+@pytest.mark.quick
 def test_where_nobody_can_tell_the_table_both_are_named_with_their_bounds(two_tables, opened):
     two_tables.run_as_superuser("ALTER ROLE postgres SET search_path = public")
     try:
@@ -137,6 +139,7 @@ def test_a_store_is_empty_where_the_service_itself_would_make_its_tables(empty_d
 REPLACED = ("ALTER TABLE orders._timestamp RENAME TO gone", *table("orders", RIGHT))
 
 
+@pytest.mark.quick
 def test_a_table_that_came_in_the_place_of_the_one_that_was_read_is_not_touched(two_tables, opened):
     store = opened(as_dba(two_tables))
     assert store.read().bound == RIGHT
@@ -160,6 +163,7 @@ def test_a_table_that_comes_in_its_place_while_an_effect_waits_for_the_lock_is_n
     assert two_tables.run("SELECT last_allocated FROM orders._timestamp") == [(RIGHT,)]
 
 
+@pytest.mark.quick
 def test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record(two_tables, opened):
     store = opened(as_dba(two_tables))
     record = store.take_lock({**HOLDER, "run_id": "one"}, "orders", None)

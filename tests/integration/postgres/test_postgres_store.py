@@ -35,6 +35,8 @@ from support.databases.store_contract import HOLDER, Contract
 from support.databases.stores import give_up_on, opened, refused, withheld
 from support.fleets.fleet import wait_for
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["opened"]
 
 TABLE = "CREATE TABLE _timestamp ( last_allocated int8 NOT NULL )"

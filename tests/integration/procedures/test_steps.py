@@ -22,6 +22,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening im
 from support.databases.store_contract import V, take
 from support.fleets.steps_here import BLOCK, MARGIN, NODES, WAYS, Run, after_a_rollback, begun, world
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["world"]
 
 STILL_RUNNING = Refusal("node-still-running", "It is alive.").result()

@@ -7,8 +7,12 @@ from __future__ import annotations
 
 import logging
 
+import pytest
+
 from lab import by_hand
 from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab, without_variables
+
+pytestmark = pytest.mark.quick
 
 __all__ = ["lab"]
 

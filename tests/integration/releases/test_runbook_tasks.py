@@ -24,6 +24,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 from support.databases.store_contract import V
 from support.fleets.steps_here import BLOCK, Run, begun, world
 
+pytestmark = pytest.mark.quick
+
 __all__ = ["world"]
 
 OF_1_0 = yaml.safe_load(Path(__file__).with_name("runbook-1.0.0.yml").read_text())

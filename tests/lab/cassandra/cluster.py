@@ -28,7 +28,8 @@ from lab.cassandra.distribution import DEFAULT_VERSION, Version
 from lab.cassandra.schema import quoted
 from lab.processes import LAB_VARIABLE, Process, end, identify, is_alive, send, wait_gone
 
-START_SECONDS = 120
+START_SECONDS = 600
+"""Three nodes on a busy machine have needed more than 120."""
 STOP_SECONDS = 5
 REQUEST_SECONDS = 30
 CONNECT_SECONDS = 15

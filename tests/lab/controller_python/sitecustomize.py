@@ -137,16 +137,13 @@ def _load_plugins_first(manager):
 
 
 def _share_packed_modules():
-    """Ansible packs a module for the nodes once a run. Of a collection whose folder is named by its content, it is the
-    same package in each.
-    """
+    """Ansible packs a module for the nodes once a run. While the checkout's plugins stay, it is the same in each."""
     from ansible import constants
 
-    collections = os.environ.get("ANSIBLE_COLLECTIONS_PATH", "")
-    named_by_content = os.path.dirname(collections) == os.path.join(os.path.dirname(FOLDER), "collections")
+    of_the_checkout = os.environ.get("ANSIBLE_COLLECTIONS_PATH") == f"{os.environ.get('LAB_CHECKOUT')}/collections"
     own = os.path.join(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache")
-    if named_by_content and not os.path.lexists(own):
-        shared = os.path.join(FOLDER, f"modules-{os.path.basename(collections)}-{__version__}")
+    if of_the_checkout and not os.path.lexists(own):
+        shared = os.path.join(FOLDER, f"modules-{os.environ['LAB_PLUGINS']}-{__version__}")
         os.makedirs(shared, exist_ok=True)
         os.symlink(shared, own)
 

@@ -17,8 +17,6 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from tools.build_environment import build_uv_environment
-
 TESTS = Path(__file__).resolve().parents[2]
 SUITE = "bookworm"
 PYTHON = "3.11"
@@ -27,6 +25,9 @@ PACKAGES = (
     "libpam-systemd", "dbus-user-session", "supervisor", "podman", "crun", "netavark", "iptables", "uidmap",
     "slirp4netns",
 )  # fmt: skip
+LOCK = TESTS / "requirements.lock"
+# pip decides by the Python that runs it whether psycopg needs the last one, whatever --python-version says.
+LIBRARY_NAMES = ("cassandra-driver", "psycopg[binary]", "PyYAML", "requests", "typing-extensions")
 LIBRARIES = Path("opt/lab/lib")
 """Where what the lab's services import lies in the image, for its Python."""
 
@@ -106,14 +107,9 @@ def cache() -> Path:
     return Path(base) / "atlasdb-timelock-lab"
 
 
-def _requirements() -> tuple[Path, ...]:
-    return TESTS.parent / "requirements.txt", TESTS / "constraints.txt"
-
-
 def _key(packages: Sequence[str]) -> str:
     """Other contents are another folder."""
-    parts = [SUITE, PYTHON, str(LIBRARIES), *packages, *COMMANDS]
-    parts += [path.read_text(encoding="utf-8") for path in _requirements()]
+    parts = [SUITE, PYTHON, str(LIBRARIES), *packages, *COMMANDS, *LIBRARY_NAMES, LOCK.read_text(encoding="utf-8")]
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()[:12]
 
 
@@ -127,20 +123,19 @@ def _build(folder: Path, packages: Sequence[str]) -> None:
     # It mounts /proc, /sys and /dev there. If it outlives a killed run, the next one must not remove files in those.
     bootstrap = ["unshare", "--mount", "mmdebstrap", "--quiet", "--variant=minbase"]
     _run(*bootstrap, f"--include={','.join(packages)}", *hooks, SUITE, made)
-    requirements, constraints = _requirements()
-    # pip would choose the packages by the Python that runs it, whatever --python-version says.
+    # The lock has no hashes of builds for the hosts' Python.
+    versions = made / "tmp/versions.txt"
+    versions.write_text("\n".join(re.findall(r"(?m)^\S+==\S+", LOCK.read_text(encoding="utf-8"))))
     _run(
-        sys.executable, "-m", "uv", "pip", "install", "--quiet", "--python", sys.executable, "--link-mode=copy",
-        "--target", made / LIBRARIES, "--python-version", PYTHON, "--only-binary=:all:",
-        "-c", constraints, "-r", requirements, "PyYAML",
-        env=build_uv_environment(sys.executable),
+        sys.executable, "-m", "pip", "install", "--quiet", "--target", made / LIBRARIES, "--python-version", PYTHON,
+        "--only-binary=:all:", "--constraint", versions, *LIBRARY_NAMES,
     )  # fmt: skip
     made.rename(folder)
 
 
-def _run(*command: str | Path, env: dict[str, str] | None = None) -> None:
+def _run(*command: str | Path) -> None:
     done = subprocess.run(
-        command, capture_output=True, text=True, timeout=BUILD_SECONDS, check=False, stdin=subprocess.DEVNULL, env=env
+        command, capture_output=True, text=True, timeout=BUILD_SECONDS, check=False, stdin=subprocess.DEVNULL
     )
     if done.returncode:
         why = (done.stderr.strip().splitlines() or ["it says nothing"])[-1]

@@ -11,7 +11,7 @@ import os
 import posixpath
 import tempfile
 from collections.abc import Iterator, Mapping
-from typing import Dict, NamedTuple
+from typing import NamedTuple
 
 from ...node.tls.store_files import FileContentUnknown, TlsStoreFiles
 from ...refusal import Refusal
@@ -31,7 +31,7 @@ class PathEntry(NamedTuple):
     content: bytes = b""
 
 
-FileTree = Dict[str, PathEntry]
+FileTree = dict[str, PathEntry]
 """The entries, by path, of a trust store or key store and of all that is below it."""
 
 

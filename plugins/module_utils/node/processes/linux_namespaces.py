@@ -69,7 +69,7 @@ def get_descriptor_path(descriptor: int) -> str:
     return str(descriptor)
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _open_fd_folder(pid: int) -> int:
     return os.open(f"/proc/{pid}/fd", os.O_RDONLY | os.O_DIRECTORY)
 

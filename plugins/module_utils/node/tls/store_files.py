@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import os
 from abc import ABC, abstractmethod
-from typing import ContextManager
+from contextlib import AbstractContextManager
 
 from ...refusal import Refusal
 from ..commands.as_service import ExecutionContext
@@ -50,7 +50,7 @@ class TlsStoreFiles(ABC):
         """Return a file's bytes; None if there is no such file. Raises OSError or FileContentUnknown."""
 
     @abstractmethod
-    def provide_real_path(self, path: str) -> ContextManager[str]:
+    def provide_real_path(self, path: str) -> AbstractContextManager[str]:
         """Provide, for the ``with`` block, a path at which another program such as openssl can read the file."""
 
 
@@ -78,5 +78,5 @@ class LocalTlsStoreFiles(TlsStoreFiles):
         except Refusal as refusal:
             raise (refusal.__cause__ if isinstance(refusal.__cause__, OSError) else OSError()) from None
 
-    def provide_real_path(self, path: str) -> ContextManager[str]:
+    def provide_real_path(self, path: str) -> AbstractContextManager[str]:
         return contextlib.nullcontext(os.path.abspath(path))

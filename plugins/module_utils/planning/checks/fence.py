@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Mapping
+from collections.abc import Mapping, Sequence
 
 from ...findings import Finding, build_note, build_unchecked_note
 from ...gate.second_service import check_fenced_service

@@ -10,7 +10,6 @@ import posixpath
 import re
 from collections import defaultdict
 from collections.abc import Collection
-from typing import Dict, List
 
 from ...addresses import unusable_host_names
 from ...client_config.reading import LEADER
@@ -25,7 +24,7 @@ from ..procedure import Procedure
 from ..store_snapshot import StoreSnapshots
 from .version_checks import check_server_version
 
-Members = Dict[str, List[FleetNode]]
+Members = dict[str, list[FleetNode]]
 
 FENCE_OPTION = "atlasdb_kvs_new_login"
 _START_COMMAND, _STOP_COMMAND = "start command", "stop command"

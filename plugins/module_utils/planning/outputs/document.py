@@ -9,7 +9,8 @@ Timestamps are decimal text: a program that reads JSON's numbers as floats would
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ...findings import FindingData
 from ..service_plan import RunPlan

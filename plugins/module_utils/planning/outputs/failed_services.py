@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Callable, List, NamedTuple
+from typing import Callable, NamedTuple
 
 from ...playbook_command import Limit, PlaybookCommand
 from ...printable import printable
@@ -32,7 +32,7 @@ from .instructions import (
 )
 from .status import STATUS, find_way_out, status_of
 
-CommandHintFormatter = Callable[[ToType, str], List[str]]
+CommandHintFormatter = Callable[[ToType, str], list[str]]
 """A function that formats a command and its purpose as two lines: the purpose, and the command to type."""
 
 MAX_SCREEN_LINES = 21

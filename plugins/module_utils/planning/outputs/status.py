@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping, NamedTuple, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
 
 from ...bound import ABSENT, ACTIVE, INVALIDATED
 from ...gate.second_service import UNKNOWN_CLIENT

@@ -6,7 +6,8 @@
 
 from __future__ import annotations
 
-from typing import Callable, Mapping, NamedTuple, Optional
+from collections.abc import Mapping
+from typing import Callable, NamedTuple, Optional
 
 from ...bound import ACTIVE
 from ...findings import CLOSED_STORE, NOTE

@@ -9,7 +9,8 @@ from __future__ import annotations
 import itertools
 import json
 import os
-from typing import Any, Mapping, TypedDict
+from collections.abc import Mapping
+from typing import Any, TypedDict
 
 from ...refusal import Refusal
 from ...typed_values import is_count, to_number

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from typing import NamedTuple, Optional, Tuple
+from typing import NamedTuple, Optional
 
 from ...addresses import joined, split
 from ...arguments import Kvs
@@ -42,7 +42,7 @@ from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot, is_login_fence_requested, will_fence_old_login
 from .pods import attach_pod_sockets, infer_pod_sockets
 
-ClientEndpoint = Tuple[str, Optional[int]]
+ClientEndpoint = tuple[str, Optional[int]]
 """The address and port of a client."""
 
 _POOLER_PROGRAMS = (PGBOUNCER, "haproxy")

@@ -9,8 +9,7 @@ The same probe must later prove that no client is left.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Mapping
+from collections.abc import Mapping, Sequence
 
 from ...addresses import AddressSet, Endpoints, split
 from ...findings import PROOF_BASIS, Finding, build_note, build_unchecked_note

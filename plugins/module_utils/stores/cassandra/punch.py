@@ -14,7 +14,6 @@ import time
 from bisect import bisect_left
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import Tuple
 
 from ...proofs import stamp_now
 from ...refusal import Refusal
@@ -27,7 +26,7 @@ SCAN_SECONDS = 3
 _ORDERED = ("ByteOrderedPartitioner", "AtlasDbPartitioner", "AtlasDbOrderedPartitioner")
 """The partitioners that AtlasDB lets pass unless it is told otherwise (CassandraConstants.java)."""
 
-Row = Tuple[bytes, int]
+Row = tuple[bytes, int]
 """A row's key and its timestamp."""
 
 

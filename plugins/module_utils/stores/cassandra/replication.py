@@ -6,9 +6,7 @@
 
 from __future__ import annotations
 
-from typing import Dict
-
-Replication = Dict[str, str]
+Replication = dict[str, str]
 """A keyspace's replication settings, as CREATE KEYSPACE takes them."""
 
 NETWORK_TOPOLOGY_STRATEGY = "org.apache.cassandra.locator.NetworkTopologyStrategy"

@@ -71,7 +71,7 @@ def without(tmp_path_factory):
     (folder / "hosts").write_text("own ansible_connection=local\nother atlasdb_service_name=of-the-inventory\n")
     settings = {
         "ANSIBLE_ACTION_PLUGINS": str(HIDING / "action_plugins"),
-        "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".build/checkout"),
+        "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
         "PYTHONPATH": str(HIDING / "callback_plugins"),
     }
     command = [Path(sys.executable).with_name("ansible-playbook"), "-i", "hosts", "--user", "deploy", "site.yml"]

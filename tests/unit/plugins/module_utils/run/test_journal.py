@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import fcntl
 import json
+import multiprocessing
 import os
 import re
 from concurrent.futures import ProcessPoolExecutor
@@ -120,7 +121,7 @@ def _write_some(path: str) -> None:
 def test_lines_of_many_processes_are_whole_and_stand_in_the_order_of_their_times(tmp_path, monkeypatch):
     monkeypatch.setattr(journal, "_TURN_SECONDS", 600)
     path = str(tmp_path / "r1.jsonl")
-    with ProcessPoolExecutor(8) as pool:
+    with ProcessPoolExecutor(8, multiprocessing.get_context("fork")) as pool:
         list(pool.map(_write_some, [path] * 8))
     times = [line["time"] for line in read(path)]
     assert len(times) == 800 and times == sorted(times)
