@@ -1,100 +1,128 @@
 .DEFAULT_GOAL := help
 SHELL := bash
-STORE := postgres
-MANAGER :=
-ENTER := source tests/tools/environment.sh
+MAKEFLAGS += --no-print-directory
 
-.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchgrowth benchside benchkubernetes lint sanity units properties integration molecule docs durations screens picture release-data build clean
+# A name on the PATH proves nothing: version managers leave shims that fail, and some systems ship Python without pip.
+USABLE := import ensurepip, sys; sys.exit(sys.version_info < (3, 14))
+NAMES := python$(file <.python-version) $$(compgen -c python3 | grep -Ex 'python3(\.[0-9]+)?')
+PYTHON := $(shell for p in $$(type -ap $(NAMES)); do $$p -c '$(USABLE)' 2>/dev/null && echo $$p && break; done)
 
-help: ## list these targets
-	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
-	@echo
-	@echo "A full run of a bench target also rewrites its section of docs/benchmarks.md."
+VENV := .build/venv-$(notdir $(PYTHON))
+LOCK := tests/requirements.lock
+PIP := $(VENV)/bin/python -m pip --disable-pip-version-check install --quiet --no-compile
+RUN := $(VENV)/bin/python tests/run.py
+export PATH := $(CURDIR)/$(VENV)/bin:$(PATH)
+export PYTHONPYCACHEPREFIX := $(CURDIR)/.build/pycache
 
-setup: ## set up an environment in which the playbooks run from this checkout
-	@$(ENTER) demo && python tests/tools/setup_checkout.py
+QUICK_LINTERS := mypy ruff imports vermin yamllint
+SLOW_LINTERS := sanity ansible-lint docs plugin-docs changelog reuse actionlint
+.PHONY: help setup demo test test-all test-long test-real lint histories mutants build clean molecule rest \
+	$(QUICK_LINTERS) $(SLOW_LINTERS)
 
-demo: ## migrate two sample services on this machine (STORE=cassandra, STORE=mixed, MANAGER=kubernetes)
-	@$(ENTER) demo && PYTHONPATH=tests python -m lab demo --store $(STORE) $(MANAGER:%=--manager %)
+help:
+	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 12
 
-test: ## run the linters, the unit tests and the main use cases; takes about four minutes
-	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks test
+setup: $(VENV)/demo ## set up an environment in which the playbooks run from this checkout
+	@ln -sfn $(notdir $(VENV)) .build/python
+	@ln -sfn ../collections playbooks/collections
+	@echo "Ready. In this folder:  source .build/python/bin/activate"
+	@echo "Then:                   ansible-playbook -i INVENTORY playbooks/plan.yml"
 
-test-all: test ## run everything that CI runs: make test, all other checks, and a scenario for each feature
-	@$(ENTER) all && PYTHONPATH=tests/tools python -m checks rest
+demo: $(VENV)/demo ## migrate two sample services on this machine (STORE=cassandra, STORE=mixed, MANAGER=kubernetes)
+	@$(RUN) lab demo --store $(or $(STORE),postgres) $(MANAGER:%=--manager %)
 
-test-long: ## run the long tests, with more faults, kills, stores and hosts (PART=kills runs one part)
-	@$(ENTER) all && PYTHONPATH=tests/tools python -m checks $(or $(PART:%=long-%),long)
+test: $(VENV)/test ## run the quick linters, the unit tests and the main use cases
+	@$(MAKE) --jobs=2 $(QUICK_LINTERS)
+	pytest --quiet -m quick
 
-test-real: ## test with the real TimeLock and AtlasDB client (TIMELOCK_JARS=FOLDER CLIENT_JARS=FOLDER)
+test-all: test ## run all that CI runs: make test, the other linters, and a scenario for each feature
+	@$(MAKE) --jobs=2 $(SLOW_LINTERS) rest
+
+rest: $(VENV)/dev
+	pytest --quiet -m "not quick" tests/integration
+
+test-long: $(VENV)/dev ## run the long tests, with more faults, kills, stores and hosts (PART=kills runs one part)
+	pytest --quiet --long=$(or $(PART),all) tests/integration
+
+test-real: $(VENV)/test ## test with the real TimeLock and AtlasDB client (TIMELOCK_JARS=FOLDER CLIENT_JARS=FOLDER)
 	@compgen -G "$$TIMELOCK_JARS/*.jar" >/dev/null && compgen -G "$$CLIENT_JARS/*.jar" >/dev/null || { \
 		echo "usage: make test-real TIMELOCK_JARS=FOLDER CLIENT_JARS=FOLDER    (needs a JDK 17 and Maven)"; \
 		echo "The folders hold the jars of TimeLock's server and of AtlasDB's client: see docs/maintainers/lab.md."; exit 2; }
-	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks real
+	pytest --quiet --numprocesses=0 -o log_cli=true --log-cli-level=INFO tests/real
 
-newest: ## run the checks that depend most on Python's version on Python 3.15 (needs gcc and libev's headers)
-	@tests/tools/newest.sh documentation sanity units stories
+lint: $(QUICK_LINTERS) $(SLOW_LINTERS) ## run all linters
 
-WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m
+docs: $(VENV)/dev ## build the documentation site in .build/docs/html, and check its links
+	$(RUN) tools.docs_site
 
-histories: ## simulate random sequences of runs and faults (COUNT=500, FROM=SEED, PLANNER=hostile or backups)
-	@$(ENTER) test && $(WITH_FLEETS) histories $(COUNT:%=--count %) $(FROM:%=--from %) $(PLANNER:%=--planner %)
+histories: $(VENV)/test ## simulate random sequences of runs and faults (COUNT=500, FROM=SEED, PLANNER=hostile or backups)
+	@$(RUN) histories $(COUNT:%=--count %) $(FROM:%=--from %) $(PLANNER:%=--planner %)
 
-mutants: ## remove each bug fix in turn, and check that the simulator finds the bug (ONLY=rules or planted)
-	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %)
+mutants: $(VENV)/test ## put known faults into the code, one by one, and check that the tests find each
+	@$(RUN) histories.mutants
 
-bench: ## time migrations and a plan, and compare them with the last release (ONLY=quick runs one case)
-	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(ONLY:%=--only %) $(COUNT:%=--count %) \
-		$(NODES:%=--nodes %) $(if $(NO_RELEASE),--no-release) $(if $(SSH),--ssh) $(if $(VIA),--via) \
-		$(if $(ONLY)$(NODES)$(NO_RELEASE)$(SSH)$(VIA),,--table docs/benchmarks.md)
-
-benchback: ## time a rollback, and compare it with a migration
-	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench.back \
-		$(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
-
-benchgrowth: ## measure how processor time grows with the size of each input (ONLY=services runs one case)
-	@$(ENTER) test && $(WITH_FLEETS) bench.growth $(ONLY:%=--only %) $(COUNT:%=--count %) \
-		$(if $(ONLY),,--table docs/benchmarks.md)
-
-benchside: ## time the migration of several services, side by side and one after the other
-	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side --table docs/benchmarks.md
-
-benchkubernetes: ## time the outage of a Kubernetes workload, and compare it with a restart by hand
-	@$(ENTER) test && $(WITH_FLEETS) bench.kubernetes $(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
-
-lint: ## check the code's style, the documentation, the changelog and the packaging
-
-sanity: ## run ansible-test sanity on the files that are shipped
-
-units: ## run the unit tests, which need no server and no network
-
-properties: ## run the unit tests that draw random cases
-
-integration: ## run the tests that use real databases and processes
-
-molecule: ## test the playbooks with molecule
-
-docs: ## build the documentation site in .build/docs/html, and check its links
-
-lint sanity units properties integration molecule docs:
-	@$(ENTER) all && PYTHONPATH=tests/tools python -m checks $@
-
-durations: ## save the tests' latest run times in tests/durations.json, and list the slowest files
-	@$(ENTER) demo && PYTHONPATH=tests/tools python -m checks.durations
-
-screens: ## renew the output that the manual shows, from simulated and real runs
-	@$(ENTER) test && $(WITH_FLEETS) histories.kept_screens && $(WITH_FLEETS) support.first_migration
-
-picture: demo ## renew the manual's picture of a report; needs Chromium
-	@$(ENTER) demo && python tests/tools/report_picture.py
-
-release-data: ## record this version's interfaces and files, to test later versions against them
-	@$(ENTER) test && $(WITH_FLEETS) releases.record
-
-build: ## build the collection's tarball in build/
-	@$(ENTER) demo && ansible-galaxy collection build --force --output-path build
+build: $(VENV)/demo ## build the collection's tarball in build/
+	ansible-galaxy collection build --force --output-path build
 
 clean: ## stop the lab, and remove everything that these targets have built in this checkout
-	@if [[ -e .build/lab ]]; then $(ENTER) demo && PYTHONPATH=tests python -m lab down; fi
-	@if [[ -e .build/hosts/hub ]]; then $(ENTER) demo && PYTHONPATH=tests python -m lab hosts down; fi
+	@if [[ -e .build/lab ]]; then $(RUN) lab down; fi
+	@if [[ -e .build/hosts/hub ]]; then $(RUN) lab hosts down; fi
 	@rm -rf .ansible .build build playbooks/collections
+
+molecule: $(VENV)/dev
+	$(RUN) molecule test --all
+
+# Linters
+
+ruff: $(VENV)/test
+	ruff check --quiet .
+
+mypy: $(VENV)/test
+	$(RUN) tools.typed
+
+imports: $(VENV)/test
+	PYTHONPATH=collections:tests/integration lint-imports --no-logo
+
+vermin: $(VENV)/test
+	vermin --target=3.9- --violations --no-tips --quiet plugins/modules plugins/module_utils
+
+yamllint: $(VENV)/test
+	yamllint --strict .
+
+sanity: $(VENV)/dev
+	$(RUN) tools.sanity
+
+ansible-lint: $(VENV)/dev
+	$(RUN) ansiblelint -q
+
+# It logs to a file in the home.
+plugin-docs: $(VENV)/dev
+	HOME="$$PWD/.build" $(RUN) antsibull_docs lint-collection-docs --plugin-docs --validate-collection-refs=all .
+
+changelog: $(VENV)/dev
+	antsibull-changelog lint
+
+reuse: $(VENV)/dev
+	reuse lint --lines
+
+actionlint: .build/actionlint/bin/actionlint $(VENV)/dev
+	$<
+
+# Environments: $(VENV)/GROUP stands for a group of dependencies in pyproject.toml.
+
+$(VENV)/created:
+	@test -n "$(PYTHON)" || { echo "This needs Python 3.14 or later, with venv and ensurepip." >&2; exit 1; }
+	$(PYTHON) -m venv --clear $(VENV)
+	@touch $@
+
+$(VENV)/demo $(VENV)/test: $(VENV)/created $(LOCK)
+	$(PIP) --constraint $(LOCK) --group $(@F)
+	@touch $@
+
+# pip would not accept the override in pyproject.toml, if it looked at the dependencies.
+$(VENV)/dev: $(VENV)/test
+	$(PIP) --no-deps --requirement $(LOCK)
+	@touch $@
+
+.build/actionlint/bin/actionlint:
+	micromamba create --quiet --yes --prefix "$$PWD/.build/actionlint" --channel conda-forge actionlint

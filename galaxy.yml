@@ -39,6 +39,7 @@ build_ignore:
   - .build
   - .git
   - .hypothesis
+  - .import_linter_cache
   - .mypy_cache
   - .pytest_cache
   - .ruff_cache

@@ -32,6 +32,7 @@ jobs:
     env:
       ARGUMENTS: ${{ inputs.arguments }}
       PYTHON: python${{ inputs.python }}
+      FIRST_SEED: ${{ github.event_name == 'schedule' && github.run_number || 0 }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -54,21 +55,4 @@ jobs:
       - name: Run the tests as root, who alone has booted hosts and Kubernetes
         run: |
           read -ra arguments <<<"$ARGUMENTS"
-          sudo env PATH="$PATH" PYTHON="$PYTHON" .ci/run "${arguments[@]}"
-
-      - name: Name the logs
-        id: logs
-        # A job that runs out of time counts as cancelled.
-        if: failure() || cancelled()
-        run: echo "name=logs-$PYTHON-${ARGUMENTS//[^a-z]/-}" >>"$GITHUB_OUTPUT"
-
-      - name: Keep the logs
-        if: failure() || cancelled()
-        uses: actions/upload-artifact@v6
-        with:
-          name: ${{ steps.logs.outputs.name }}
-          path: |
-            .build/logs/
-            .build/python-*.log
-          include-hidden-files: true
-          retention-days: 14
+          sudo env PATH="$PATH" FIRST_SEED="$FIRST_SEED" .ci/run PYTHON="$PYTHON" "${arguments[@]}"

@@ -24,40 +24,13 @@ concurrency:
 
 jobs:
   test:
-    name: make test, ${{ matrix.core }} ansible-core
+    name: Python ${{ matrix.python }}
     strategy:
       fail-fast: false
       matrix:
-        # The Python decides the ansible-core: see tests/requirements-lab.txt.
-        include:
-          - {core: oldest, python: "3.11"}
-          - {core: middle, python: "3.12"}
-          - {core: newest, python: "3.14"}
+        python: ["3.14", "3.15"]
     uses: ./.github/workflows/make.yml
     with:
-      arguments: test
-      python: ${{ matrix.python }}
-      minutes: 15
-
-  rest:
-    name: make ${{ matrix.arguments }}
-    strategy:
-      fail-fast: false
-      matrix:
-        arguments: [lint, sanity, properties histories, molecule, integration]
-    uses: ./.github/workflows/make.yml
-    with:
-      arguments: ${{ matrix.arguments }}
-      minutes: 45
-
-  sanity:
-    name: make sanity, Python ${{ matrix.python }}
-    strategy:
-      fail-fast: false
-      matrix:
-        python: ["3.11", "3.12"]
-    uses: ./.github/workflows/make.yml
-    with:
-      arguments: sanity
+      arguments: demo test-all
       python: ${{ matrix.python }}
       minutes: 45

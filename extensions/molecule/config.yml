@@ -1,9 +1,9 @@
 ---
 # What all scenarios have in common. A scenario's molecule.yml says what differs, and common/ has the lab's playbooks.
-# The environment of `make molecule` has the collection installed from its tarball.
 prerun: false
 ansible:
   env:
+    ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_PROJECT_DIRECTORY}/collections
     LAB_INVENTORY: ${MOLECULE_PROJECT_DIRECTORY}/.build/molecule/inventory.yml
   executor:
     args:
@@ -14,6 +14,7 @@ ansible:
     destroy: ../common/destroy.yml
 scenario:
   test_sequence:
+    - destroy
     - create
     - prepare
     - converge

@@ -6,22 +6,26 @@
 
 from __future__ import annotations
 
-import math
 import secrets
 import signal
 from collections import Counter
+from contextlib import ExitStack
 
 import psycopg
 import pytest
 from psycopg import sql
 
 from lab.postgres import Postgres, temporary_server
-from tools.checks import durations
-from tools.checks.parts import PARTS
+from tools import leftovers
 
 pytest.register_assert_rewrite("support.fleets.fleet", "support.databases.store_contract", "support.fleets.workloads")
 
+PARTS = ("slow", "hosts", "kubernetes", "cassandra", "faults", "kills", "draws", "pairs", "lab", "oldest")
+"""Of `make test-long`, the dearest first. docs/development.md describes them."""
+
 ALL = "all"
+DEAR_FOLDERS = ("on_hosts", "kubernetes", "procedures", "failures", "ansible_runs", "releases", "timelock", "plan")
+TEMPORARY = pytest.StashKey[str]()
 
 
 def pytest_addoption(parser):
@@ -39,6 +43,16 @@ def pytest_configure(config):
 
     # CI tells each story with the README's inventory. The long parts repeat them with health URLs and ports.
     Fleet.names_health = bool(config.getoption("long"))
+    if not hasattr(config, "workerinput"):
+        stack = ExitStack()
+        config.stash[TEMPORARY] = stack.enter_context(leftovers.own_temporary_folder())
+        config.add_cleanup(stack.close)
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_sessionfinish(session):
+    if TEMPORARY in session.config.stash and (running := leftovers.end_processes(session.config.stash[TEMPORARY])):
+        pytest.exit(f"The tests have left {len(running)} processes running, such as: {running[0]}", returncode=1)
 
 
 def _part(item: pytest.Item) -> str | None:
@@ -57,8 +71,8 @@ def pytest_collection_modifyitems(config, items):
     config.hook.pytest_deselected(items=[item for item in items if _part(item) not in wanted])
     items[:] = [item for item in items if _part(item) in wanted]
     # Files run side by side: a dear one that came last would leave the other processes with nothing to do.
-    seconds = durations.read_by_file(f"long-{part}" if (part := config.getoption("long")) else "integration")
-    items.sort(key=lambda item: -seconds.get(item.nodeid.partition("::")[0], math.inf))
+    order = {name: place for place, name in enumerate(PARTS if config.getoption("long") else DEAR_FOLDERS)}
+    items.sort(key=lambda item: order.get(_part(item) or item.path.parent.name, len(order)))
 
 
 def pytest_terminal_summary(terminalreporter):

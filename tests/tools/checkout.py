@@ -6,26 +6,11 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 import subprocess
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-BUILD = ROOT / ".build"
-
-IMPORTED = BUILD / "checkout"
-COLLECTION = IMPORTED / "ansible_collections/atlasdb/timelock"
-"""The checkout, by the name with which its Python is imported."""
-
-
-def link(place: Path, target: str) -> None:
-    """Make the link, or replace the one that is there, in one step."""
-    place.parent.mkdir(parents=True, exist_ok=True)
-    new = place.with_name(f".{place.name}-{os.getpid()}")
-    new.symlink_to(target)
-    new.replace(place)
-
+from run import ROOT
 
 # The checkout may belong to another user than the one who tests it.
 GIT = ("git", "-c", "safe.directory=*")
@@ -61,7 +46,7 @@ def _listed(*command: str) -> list[str]:
     return sorted(name for name in set(listed.split("\0")) if name and (ROOT / name).is_file())
 
 
-UNSHIPPED = (".ci/", "extensions/", "tests/")
+UNSHIPPED = (".ci/", "collections/", "extensions/", "tests/")
 
 
 def shipped() -> list[str]:

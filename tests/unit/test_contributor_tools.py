@@ -2,29 +2,41 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The GitHub workflow and the pre-commit hooks agree with the rest of the project."""
+"""The files that name dependencies and versions agree with each other."""
 
 from __future__ import annotations
 
-import importlib
 import re
-from pathlib import Path
+import tomllib
 
 import yaml
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
 
-ROOT = Path(__file__).parents[2]
+from run import ROOT
 
-
-def test_the_workflow_runs_the_test_command_of_the_readme_on_the_whole_history():
-    job = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text())["jobs"]["test"]
-    assert re.search(rf"^ *make {job['with']['arguments']}( +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
-    (called,) = yaml.safe_load((ROOT / job["uses"]).read_text())["jobs"].values()
-    assert called["steps"][0]["with"]["fetch-depth"] == 0
+LOCK = (ROOT / "tests/requirements.lock").read_text()
+LOCKED = dict(re.findall(r"(?m)^(\S+)==(\S+)", LOCK))
 
 
-def test_each_hook_runs_the_lint_check_of_its_name(monkeypatch):
-    monkeypatch.syspath_prepend(ROOT / "tests/tools")
-    (repository,) = yaml.safe_load((ROOT / ".pre-commit-config.yaml").read_text())["repos"]
-    linters = [[check.name] for lane in importlib.import_module("checks.__main__").chosen(["lint"]) for check in lane]
-    for hook in repository["hooks"]:
-        assert hook["args"] == [hook["id"]] and hook["args"] in linters
+def is_locked(line):
+    wanted = Requirement(line)
+    return {each.version for each in wanted.specifier} == {LOCKED[canonicalize_name(wanted.name)]}
+
+
+def test_the_lock_has_the_version_of_each_dependency_with_hashes_and_names_no_host():
+    groups = tomllib.loads((ROOT / "pyproject.toml").read_text())["dependency-groups"]
+    assert [line for group in groups.values() for line in group if isinstance(line, str) and not is_locked(line)] == []
+    assert len(re.findall(r"(?m)^\S+==.* \\\n +--hash=", LOCK)) == len(LOCKED)
+    assert "://" not in LOCK
+
+
+def test_the_lower_bounds_for_users_are_the_versions_that_are_tested():
+    lines = [line for path in ROOT.glob("requirements*.txt") for line in path.read_text().splitlines()]
+    assert [line for line in lines if line[:1].isalpha() and not is_locked(line)] == []
+
+
+def test_a_released_version_gets_no_further_fragment_of_the_changelog():
+    version = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
+    released = yaml.load((ROOT / "changelogs/changelog.yaml").read_text(), yaml.CSafeLoader)["releases"]
+    assert version not in released or not list(ROOT.glob("changelogs/fragments/*")), "galaxy.yml needs the next version"

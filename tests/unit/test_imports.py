@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The structure of plugins/: imports go one way, also inside a function or for types, and class names are unique."""
+"""The structure of plugins/, beyond the layers that pyproject.toml has for import-linter."""
 
 from __future__ import annotations
 
@@ -38,23 +38,6 @@ def test_imports_go_in_no_circle() -> None:
         TopologicalSorter(imports).prepare()
     except CycleError as error:
         pytest.fail(" is imported by ".join(name.removeprefix(f"{COLLECTION}.") for name in error.args[1]))
-
-
-LAYERS = (
-    "gate", "tls", "timelock", "node", "stores", "client_config", "kubernetes", "run", "server", "planning",
-    "operations", "procedures", "report",
-)  # fmt: skip
-"""The folders of module_utils. Each imports only earlier ones, and the files at the top."""
-
-
-def test_imports_between_the_folders_of_the_domain_go_one_way() -> None:
-    domain, upward = f"{COLLECTION}.plugins.module_utils.", []
-    for path in (ROOT / "plugins/module_utils").rglob("*.py"):
-        own = path.relative_to(ROOT / "plugins/module_utils").parts
-        above = LAYERS[LAYERS.index(own[0]) + 1 :] if len(own) > 1 else LAYERS
-        folders = {name.removeprefix(domain).partition(".")[0] for name in imported_by(path) if name.startswith(domain)}
-        upward += [f"{'/'.join(own)} imports {folder}" for folder in sorted(folders.intersection(above))]
-    assert upward == []
 
 
 GATE = sorted((ROOT / "plugins/module_utils/gate").rglob("*.py"))

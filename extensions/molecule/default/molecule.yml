@@ -7,6 +7,7 @@ ansible:
     prepare: ../common/load.yml
 scenario:
   test_sequence:
+    - destroy
     - create
     - prepare
     - converge

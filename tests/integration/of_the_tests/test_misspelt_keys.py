@@ -2,14 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The check `types` finds a misspelt key of a record, also in a file that it otherwise leaves alone."""
+"""`make mypy` finds a misspelt key of a record, also in a file that it otherwise leaves alone."""
 
 from __future__ import annotations
 
 import re
-from pathlib import Path
 
 import pytest
+
+from tools.typed import findings
 
 SOURCE = """\
 from typing import NamedTuple, TypedDict
@@ -49,9 +50,6 @@ def found(tmp_path_factory):
     new, old = folder / "new.py", folder / "old.py"
     new.write_text(SOURCE)
     old.write_text(SOURCE)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.syspath_prepend(Path(__file__).parents[2] / "tools")
-        from checks.typed import findings
     errors = findings([new], [old], folder / "cache")
     return {path.stem: [line for line in errors if f"/{path.name}:" in line] for path in (new, old)}
 

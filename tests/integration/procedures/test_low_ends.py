@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.connection import OLDEST_VERSION
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import MIN_CORE_VERSION_FOR_STEPS
+from tools.checks.low_ends import ANSIBLE_CORE, CONTROLLER_PYTHON, NODE_PYTHON, POSTGRESQL
 
 from lab import by_hand, playbooks
 from lab.hosts import conda
@@ -22,7 +23,6 @@ from support.databases import fence_logins
 from support.fleets.fleet import ACTIVE, fleet, new_lab
 from support.machine.other_core import install_core
 from support.node_parts.booted import or_skip
-from tools.checks.low_ends import ANSIBLE_CORE, CONTROLLER_PYTHON, NODE_PYTHON, POSTGRESQL
 
 LOW_END = r"(\d[\d.]*)(?:\+| or later)"
 ROWS = {

@@ -12,12 +12,14 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
-import checkout
-from checks.outcome import Failed, Log
+from run import BUILD, ROOT
+from tools import checkout
 
-WORK = checkout.BUILD / "docs"
+WORK = BUILD / "docs"
 SOURCE = WORK / "source"
 HTML = WORK / "html"
 CONFIGURATION = Path("docs/site")
@@ -38,8 +40,8 @@ def lay_out() -> None:
         if not name.startswith(LEFT_OUT) and Path(name).suffix in {".md", ".png", ".svg", ""}:
             target = SOURCE / name
             target.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(checkout.ROOT / name, target)
-    shutil.copyfile(checkout.ROOT / CONFIGURATION / "index.md", SOURCE / "index.md")
+            shutil.copyfile(ROOT / name, target)
+    shutil.copyfile(ROOT / CONFIGURATION / "index.md", SOURCE / "index.md")
 
 
 def read_plugin_pages(private: bool) -> set[str]:
@@ -47,7 +49,7 @@ def read_plugin_pages(private: bool) -> set[str]:
     return {
         f"{path.stem}_{kind}"
         for kind, pattern in PLUGIN_SOURCES.items()
-        for path in (checkout.ROOT / "plugins").glob(pattern)
+        for path in (ROOT / "plugins").glob(pattern)
         if (f"short_description: {PRIVATE}. " in path.read_text(encoding="utf-8")) == private
     }
 
@@ -74,16 +76,16 @@ def _write_page(path: Path, lines: list[str], subpages: list[str]) -> None:
 
 
 def check_plugin_lists(folder: Path, public: set[str], private: set[str]) -> None:
-    """Raise Failed unless each built index lists exactly its plugins, and the navigation has the public ones first."""
+    """Exit unless each built index lists exactly its plugins, and the navigation has the public ones first."""
     for name, expected in (("index", public), (PRIVATE_INDEX, private)):
         navigation, _, rest = (folder / f"{name}.html").read_text(encoding="utf-8").partition("<article")
         if wrong := expected ^ set(PLUGIN_LINK.findall(rest.partition("</article>")[0])):
-            raise Failed(f"{name}.html lacks or wrongly lists {', '.join(sorted(wrong))}")
+            sys.exit(f"{name}.html lacks or wrongly lists {', '.join(sorted(wrong))}")
         if wrong := public ^ set(PLUGIN_LINK.findall(navigation)[: len(public)]):
-            raise Failed(f"the navigation does not begin with the public plugins: see {', '.join(sorted(wrong))}")
+            sys.exit(f"the navigation does not begin with the public plugins: see {', '.join(sorted(wrong))}")
 
 
-def site(log: Log) -> None:
+def main() -> None:
     lay_out()
     pages = SOURCE / "collections"
     pages.mkdir()
@@ -91,12 +93,13 @@ def site(log: Log) -> None:
     options += ["--squash-hierarchy", "--fail-on-error", "--no-add-antsibull-docs-version"]
     # It logs to a file in the home.
     env = {**os.environ, "HOME": str(WORK)}
-    log.run_quicker("antsibull-docs", *options, "--dest-dir", pages, "atlasdb.timelock", env=env)
+    subprocess.run(["antsibull-docs", *options, "--dest-dir", pages, "atlasdb.timelock"], cwd=ROOT, env=env, check=True)
     public, private = read_plugin_pages(private=False), read_plugin_pages(private=True)
     move_private_plugins(pages / "index.rst", private)
     shutil.rmtree(HTML, ignore_errors=True)
     options = ["--fresh-env", "--fail-on-warning", "--keep-going", "--nitpicky", "--conf-dir", str(CONFIGURATION)]
-    log.run_quicker("sphinx-build", *options, "--doctree-dir", WORK / "doctrees", SOURCE, HTML, env=os.environ)
+    options += ["--quiet", "--doctree-dir", str(WORK / "doctrees")]
+    subprocess.run(["sphinx-build", *options, SOURCE, HTML], cwd=ROOT, check=True)
     check_plugin_lists(HTML / pages.name, public, private)
     # The theme shows contents beside a page, and a red error above those that stand on it.
     require_none_with('class="contents')
@@ -104,7 +107,11 @@ def site(log: Log) -> None:
 
 
 def require_none_with(text: str) -> None:
-    """Raises Failed where a page has ``text``."""
+    """Exit where a page has ``text``."""
     pages = [page.name for page in HTML.rglob("*.html") if text in page.read_text(encoding="utf-8")]
     if pages:
-        raise Failed(f"{text} stands on {', '.join(sorted(pages))}")
+        sys.exit(f"{text} stands on {', '.join(sorted(pages))}")
+
+
+if __name__ == "__main__":
+    main()

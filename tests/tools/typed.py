@@ -6,15 +6,16 @@
 
 from __future__ import annotations
 
-import os
 import re
 import subprocess
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from checkout import BUILD, COLLECTION, IMPORTED, ROOT, added_since, files
-from checks.outcome import Failed, Log, Skipped
+from run import BUILD, COLLECTIONS, ROOT
+from tools.checkout import added_since, files
 
+COLLECTION = COLLECTIONS / "ansible_collections/atlasdb/timelock"
 RELEASED = "3d1c49399c7cea871742e4240b575c58585ed703"
 """The commit of release 0.1.0."""
 
@@ -25,31 +26,27 @@ OF_A_PLAN = re.compile(r'"ServicePlan"( of "[^"]*")? has no attribute|Unexpected
 """A service's plan is a named tuple, whose keys are attributes."""
 
 
-def types(log: Log) -> None:
+def main() -> None:
     try:
         added = set(added_since(RELEASED))
     except LookupError as why:
-        raise Skipped(f"{why}, so which files are new is not known") from None
+        print(f"mypy: skipped: {why}, so which files are new is not known")
+        return
     sources = [name for name in files() if name.endswith(".py") and not name.startswith(TESTS)]
     # In the checkout by the collection's name, modules have the names that they import each other by.
     new = [(ROOT if name.startswith("tests/") else COLLECTION) / name for name in sources if name in added]
     old = [COLLECTION / name for name in sources if name not in added and name.startswith("plugins/")]
     if found := findings(new, old):
-        log.path.write_text("".join(f"{line.removeprefix(f'{COLLECTION.relative_to(ROOT)}/')}\n" for line in found))
-        raise Failed(f"mypy has found {len(found)} errors")
+        sys.exit("\n".join(line.removeprefix(f"{COLLECTION.relative_to(ROOT)}/") for line in found))
 
 
 def findings(new: Sequence[Path], old: Sequence[Path], cache: Path = BUILD / "mypy") -> list[str]:
     """mypy's errors. Of the `old` files, which have no types or wrong ones, only those about a record's keys."""
-    paths = os.pathsep.join(map(str, (IMPORTED, ROOT / "tests", ROOT / "tests/tools")))
-    options = ["--config-file", str(ROOT / "tests/mypy.ini"), "--cache-dir", str(cache), "--no-error-summary"]
-    done = subprocess.run(
-        ["mypy", *options, *new, *old],
-        cwd=ROOT, env={**os.environ, "MYPYPATH": paths}, capture_output=True, text=True, check=False,
-    )  # fmt: skip
+    command = ["mypy", "--cache-dir", str(cache), "--no-error-summary", *map(str, [*new, *old])]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     # With 1 it has read all files, and found something.
     if done.returncode not in (0, 1) or done.stderr:
-        raise Failed(f"mypy has not read all files: {done.stdout}{done.stderr}")
+        sys.exit(f"mypy has not read all files: {done.stdout}{done.stderr}")
     lenient = set(old)
     errors = [found for found in map(ERROR.match, done.stdout.splitlines()) if found]
     return [
@@ -57,3 +54,7 @@ def findings(new: Sequence[Path], old: Sequence[Path], cache: Path = BUILD / "my
         for found in errors
         if ROOT / found["file"] not in lenient or found["code"] in OF_KEYS or OF_A_PLAN.search(found[0])
     ]
+
+
+if __name__ == "__main__":
+    main()

@@ -16,52 +16,55 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from checkout import BUILD
-from checks.outcome import Failed
+from run import BUILD
 
 VARIABLE = "ATLASDB_TIMELOCK_RUN"
 GRACE_SECONDS = 5
+RUNS = BUILD / "runs"
+"""A file for each run, which names its temporary folder, and is locked while the run lives."""
 
 
 @contextmanager
-def only_run(suite: str, *places: Path) -> Iterator[dict[str, str]]:
-    """The environment for the run of a suite, the only one of it in this checkout, with a temporary folder of its own.
-
-    What a killed run left is ended and removed first. Raises Failed where the suite itself leaves processes. It may
-    have files in ``places`` as well.
-    """
-    with (BUILD / f"{suite}.lock").open("a+") as lock:
+def own_temporary_folder() -> Iterator[str]:
+    """Give this process and all that it starts a temporary folder. First end and remove what killed runs have left."""
+    RUNS.mkdir(parents=True, exist_ok=True)
+    for record in RUNS.iterdir():
+        with suppress(BlockingIOError, FileNotFoundError), record.open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            if left := lock.read():
+                _remove(record, left)
+    temporary = tempfile.mkdtemp(prefix="atlasdb-")
+    # PostgreSQL does not run as root, and must reach what is in here.
+    os.chmod(temporary, 0o755)
+    record = RUNS / Path(temporary).name
+    with record.open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        lock.seek(0)
-        if left := lock.read():
-            end_processes(left, *places)
-            shutil.rmtree(left, ignore_errors=True)
-        temporary = tempfile.mkdtemp(prefix="atlasdb-")
-        # PostgreSQL does not run as root, and must reach what is in here.
-        os.chmod(temporary, 0o755)
-        lock.truncate(0)
-        lock.write(temporary)
-        lock.flush()
-        yield {**os.environ, VARIABLE: temporary, "TMPDIR": temporary}
-        if running := end_processes(temporary, *places):
-            raise Failed(f"left {len(running)} processes running, such as: {running[0]}")
-        shutil.rmtree(temporary, ignore_errors=True)
+        print(temporary, end="", file=lock, flush=True)
+        os.environ[VARIABLE] = os.environ["TMPDIR"] = tempfile.tempdir = temporary
+        yield temporary
+        _remove(record, temporary)
 
 
-def end_processes(temporary: str, *places: Path) -> list[str]:
+def _remove(record: Path, temporary: str) -> None:
+    end_processes(temporary)
+    shutil.rmtree(temporary, ignore_errors=True)
+    record.unlink()
+
+
+def end_processes(temporary: str) -> list[str]:
     """End every process of the run that had this temporary folder; the command lines of those there were."""
-    found = processes(temporary, *places)
+    found = processes(temporary)
     for number in (signal.SIGTERM, signal.SIGKILL):
-        for pid in processes(temporary, *places):
+        for pid in processes(temporary):
             with suppress(ProcessLookupError):
                 os.kill(pid, number)
         deadline = time.monotonic() + GRACE_SECONDS
-        while processes(temporary, *places) and time.monotonic() < deadline:
+        while processes(temporary) and time.monotonic() < deadline:
             time.sleep(0.1)
     return list(found.values())
 
 
-def processes(temporary: str, *places: Path) -> dict[int, str]:
+def processes(temporary: str) -> dict[int, str]:
     """Command lines by pid: what has the run's variable, and what runs with its files in a clean environment."""
     variable = f"{VARIABLE}={temporary}".encode()
     found = {}
@@ -70,6 +73,6 @@ def processes(temporary: str, *places: Path) -> dict[int, str]:
         with suppress(OSError):
             command = (folder / "cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace")
             ours = variable in (folder / "environ").read_bytes().split(b"\0")
-            if ours or any(f"{place}/" in command for place in (temporary, *places)):
+            if ours or f"{temporary}/" in command:
                 found[int(folder.name)] = command
     return found

@@ -10,16 +10,17 @@ import io
 import json
 import os
 import re
+import subprocess
 import sys
 import tarfile
-import tempfile
 from pathlib import Path
 
+import pytest
 import yaml
 from packaging.requirements import Requirement
 
-import checkout
-from checks.outcome import Failed, Log
+from run import ROOT
+from tools import checkout
 
 INVENTORY = """
 all:
@@ -38,7 +39,7 @@ COMMAND = re.compile(r"ansible-playbook (?:-i \S+ )+([^\s`]+)")
 IMPORTER = {
     "GALAXY_IMPORTER_CHECK_REQUIRED_TAGS": "yes",
     "GALAXY_IMPORTER_REQUIRE_V1_OR_GREATER": "yes",
-    # The checks `documentation`, `ansible-lint` and `sanity` run these.
+    # `make lint` runs these.
     "GALAXY_IMPORTER_RUN_ANSIBLE_DOC": "no",
     "GALAXY_IMPORTER_RUN_ANSIBLE_LINT": "no",
     "GALAXY_IMPORTER_RUN_ANSIBLE_TEST": "no",
@@ -90,25 +91,46 @@ def copy_with_repository(tarball: Path, copy: Path) -> None:
             filled.addfile(member, content)
 
 
-def package(log: Log) -> None:
-    with tempfile.TemporaryDirectory(prefix="atlasdb-package-") as temporary:
-        made = Path(temporary)
-        log.run("ansible-galaxy", "collection", "build", "--output-path", made / "built")
-        (tarball,) = made.glob("built/*.tar.gz")
-        if leftovers := unexpected(tarball):
-            raise Failed(f"the tarball holds what git does not: {', '.join(leftovers[:5])}")
-        copy_with_repository(tarball, made / tarball.name)
-        said = log.run(sys.executable, "-m", "galaxy_importer.main", tarball.name, cwd=made, env=os.environ | IMPORTER)
-        if complaint := COMPLAINT.search(said):
-            raise Failed(f"galaxy-importer says {complaint[0]}")
-        # environment.sh has installed such a tarball.
-        installed = Path(os.environ["ANSIBLE_COLLECTIONS_PATH"], "ansible_collections/atlasdb/timelock")
-        if wrong := unbuildable(installed):
-            raise Failed(f"{EXECUTION_ENVIRONMENT} asks for {'; '.join(wrong)}")
-        inventory = made / "inventory.yml"
-        inventory.write_text(INVENTORY)
-        playbooks = [f"atlasdb.timelock.{path.stem}" for path in sorted((checkout.ROOT / "playbooks").glob("*.yml"))]
-        if unknown := unknown_commands(installed, playbooks):
-            raise Failed(f"no such playbook: {'; '.join(unknown)}")
-        # This checks their syntax too.
-        log.run("ansible-playbook", "-i", inventory, *playbooks, "--list-hosts", cwd=made)
+def run(*command, **options):
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, **options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+@pytest.fixture(scope="module")
+def tarball(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("built")
+    run("ansible-galaxy", "collection", "build", "--output-path", folder, cwd=ROOT)
+    (built,) = folder.iterdir()
+    return built
+
+
+@pytest.fixture(scope="module")
+def installed(tarball, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("installed")
+    settings = os.environ | {"ANSIBLE_COLLECTIONS_PATH": str(folder)}
+    run("ansible-galaxy", "collection", "install", "--offline", tarball, env=settings)
+    return folder / "ansible_collections/atlasdb/timelock"
+
+
+def test_the_tarball_holds_nothing_that_git_does_not(tarball):
+    assert unexpected(tarball) == []
+
+
+def test_the_importer_of_galaxy_has_no_complaint(tarball, tmp_path):
+    copy_with_repository(tarball, tmp_path / tarball.name)
+    said = run(sys.executable, "-m", "galaxy_importer.main", tarball.name, cwd=tmp_path, env=os.environ | IMPORTER)
+    assert COMPLAINT.findall(said) == []
+
+
+def test_an_execution_environment_can_have_it_beside_other_collections(installed):
+    assert unbuildable(installed) == []
+
+
+def test_each_playbook_is_read_by_its_name_and_the_manual_names_no_other(installed, tmp_path):
+    playbooks = [f"atlasdb.timelock.{path.stem}" for path in sorted((ROOT / "playbooks").glob("*.yml"))]
+    assert unknown_commands(installed, playbooks) == []
+    (tmp_path / "inventory.yml").write_text(INVENTORY)
+    settings = os.environ | {"ANSIBLE_COLLECTIONS_PATH": str(installed.parents[2])}
+    # This checks their syntax too.
+    run("ansible-playbook", "-i", "inventory.yml", *playbooks, "--list-hosts", cwd=tmp_path, env=settings)

@@ -21,11 +21,10 @@ from types import SimpleNamespace
 import ansible_test as installed
 from ansible_test._internal.python_requirements import get_venv_packages
 
-import checkout
-from build_environment import read_pip_settings
-from checks.outcome import Log
+from run import BUILD
+from tools import checkout
 
-WORK = checkout.BUILD / "ansible-test"
+WORK = BUILD / "ansible-test"
 HOME = WORK / "home"
 COPY = WORK / "ansible_collections/atlasdb/timelock"
 PYTHON = f"{sys.version_info[0]}.{sys.version_info[1]}"
@@ -58,13 +57,19 @@ def provide_get_pip() -> None:
 def take_released_dill() -> None:
     """ansible-core 2.22 wants an unreleased dill for pylint, from an archive that pip's own index does not have."""
     wanted = Path(installed.__file__).parent / "_data/requirements/sanity.pylint.txt"
-    wanted.write_text(re.sub("^dill @ .*$", "dill==0.4.1", wanted.read_text(), flags=re.MULTILINE))
+    released = re.sub("^dill @ .*$", "dill==0.4.1", wanted.read_text(), flags=re.MULTILINE)
+    # The file may be a link into uv's cache.
+    wanted.unlink()
+    wanted.write_text(released)
 
 
 def hand_on_pip_settings() -> None:
     """ansible-test gives pip a clean environment: what the user has set for pip must be found in the home."""
+    listed = subprocess.check_output([sys.executable, "-m", "pip", "config", "list"], text=True)
+    # pip lists its variables first, and they count before its files.
+    found = reversed(re.findall(r"^\S+\.([\w-]+)='(.*)'$", listed, re.MULTILINE))
     # The tests import a small part of what is installed for them.
-    settings = read_pip_settings(sys.executable) | {"compile": "no"}
+    settings = {name: value.replace("\\n", " ").strip() for name, value in found} | {"compile": "no"}
     target = HOME / ".config/pip/pip.conf"
     target.parent.mkdir(parents=True, exist_ok=True)
     target.touch(mode=0o600)
@@ -87,19 +92,21 @@ def prepared() -> Iterator[Mapping[str, str]]:
 
 
 ELSEWHERE = {
-    "ansible-doc": "antsibull-docs reads every page by that program, in the checks `documentation` and `docs`",
-    "changelog": "the check `changelog` runs the same linter",
+    "ansible-doc": "antsibull-docs reads every page by that program, in `make plugin-docs` and `make docs`",
+    "changelog": "`make changelog` runs the same linter",
 }
 """Tests of ansible-test that other checks contain, and why."""
 
 
-def sanity(log: Log) -> None:
-    """Of everything, or of the files that have changed since it passed here."""
+def main() -> None:
     # ansible-test writes scripts that begin with the path of its Python, which may be neither long nor hold a space.
     with prepared() as env, tempfile.TemporaryDirectory(prefix="atlasdb-") as short:
         Path(short, "python").symlink_to(sys.prefix)
         command = [f"{short}/python/bin/python", f"{short}/python/bin/ansible-test"]
         command += ["sanity", "--requirements", "--python", PYTHON, "--color", "no"]
         command += [f"--skip-test={name}" for name in ELSEWHERE]
-        command += log.changed if all((COPY / name).exists() for name in log.changed) else []
-        log.run(*command, cwd=COPY, env=env)
+        sys.exit(subprocess.run(command, cwd=COPY, env=env, check=False).returncode)
+
+
+if __name__ == "__main__":
+    main()
