@@ -4,13 +4,14 @@ MAKEFLAGS += --no-print-directory
 
 # A name on the PATH proves nothing: version managers leave shims that fail, and some systems ship Python without pip.
 USABLE := import ensurepip, sys; sys.exit(sys.version_info < (3, 14))
-NAMES := python$(file <.python-version) $$(compgen -c python3 | grep -Ex 'python3(\.[0-9]+)?')
-PYTHON := $(shell for p in $$(type -ap $(NAMES)); do $$p -c '$(USABLE)' 2>/dev/null && echo $$p && break; done)
+NAMES := $(or $(PYTHON),python$(file <.python-version) $$(compgen -c python3 | grep -Ex 'python3(\.[0-9]+)?'))
+override PYTHON := $(shell for p in $$(type -ap $(NAMES)); do $$p -c '$(USABLE)' 2>/dev/null && echo $$p && break; done)
 
 VENV := .build/venv-$(notdir $(PYTHON))
 LOCK := tests/requirements.lock
 PIP := $(VENV)/bin/python -m pip --disable-pip-version-check install --quiet --no-compile
 RUN := $(VENV)/bin/python tests/run.py
+export PYTHON
 export PATH := $(CURDIR)/$(VENV)/bin:$(PATH)
 export PYTHONPYCACHEPREFIX := $(CURDIR)/.build/pycache
 
