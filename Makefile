@@ -98,7 +98,7 @@ ansible-lint: $(VENV)/dev
 
 # It logs to a file in the home.
 plugin-docs: $(VENV)/dev
-	HOME="$$PWD/.build" $(RUN) antsibull_docs lint-collection-docs --plugin-docs --validate-collection-refs=all .
+	HOME="$$PWD/.build" antsibull-docs lint-collection-docs --plugin-docs --validate-collection-refs=all .
 
 changelog: $(VENV)/dev
 	antsibull-changelog lint
