@@ -44,8 +44,9 @@ except Refusal as refusal:
 
 
 def test_a_cassandra_driver_without_its_loop_is_a_missing_requirement():
+    pytest.importorskip("cassandra")
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     done = subprocess.run(
         [sys.executable, "-c", WITHOUT_LIBEV], env=environment, capture_output=True, text=True, check=False
     )
-    assert done.stdout.startswith("controller-requirements Run: pip install"), done.stderr
+    assert done.stdout.startswith("controller-requirements ") and "--force-reinstall" in done.stdout, done.stderr

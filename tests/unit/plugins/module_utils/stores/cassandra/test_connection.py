@@ -12,8 +12,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Netw
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
 )
-from cassandra import InvalidRequest, OperationTimedOut, Unavailable, WriteFailure, protocol
-from cassandra.cluster import NoHostAvailable
+
+driver = pytest.importorskip("cassandra")
+protocol = pytest.importorskip("cassandra.protocol")
+NoHostAvailable = pytest.importorskip("cassandra.cluster").NoHostAvailable
 
 
 def test_certificates_are_read_no_more_strictly_than_java_does():
@@ -40,7 +42,7 @@ def test_by_way_of_another_host_our_own_clients_are_those_with_our_login_and_a_d
 
 @pytest.mark.parametrize(
     ("errors", "tries"),
-    [({"10.0.0.9": OperationTimedOut()}, 2), (["10.0.0.9"], 2), ({"10.0.0.9": ConnectionRefusedError()}, 1)],
+    [({"10.0.0.9": driver.OperationTimedOut()}, 2), (["10.0.0.9"], 2), ({"10.0.0.9": ConnectionRefusedError()}, 1)],
 )
 def test_only_a_connection_that_may_have_been_slow_is_tried_again_and_only_once(monkeypatch, errors, tries):
     """The driver lists hosts without a cause if its first connection was made, and those for statements were not."""
@@ -51,7 +53,7 @@ def test_only_a_connection_that_may_have_been_slow_is_tried_again_and_only_once(
         raise NoHostAvailable("Unable to connect to any servers", errors)
 
     monkeypatch.setattr(cassandra_connection.Cluster, "connect", connect)
-    with pytest.raises(Refusal, match="kvs-unreachable: No connection"):
+    with pytest.raises(Refusal, match="^kvs-unreachable: .*127.0.0.1"):
         cassandra_connection.CassandraConnection({"hosts": ["127.0.0.1"]})
     assert len(tried) == tries
 
@@ -59,15 +61,15 @@ def test_only_a_connection_that_may_have_been_slow_is_tried_again_and_only_once(
 @pytest.mark.parametrize(
     ("error", "code"),
     [
-        (InvalidRequest("Guardrail write_consistency_levels violated: QUORUM is not allowed"), "kvs-rejected"),
+        (driver.InvalidRequest("Guardrail write_consistency_levels violated: QUORUM is not allowed"), "kvs-rejected"),
         (protocol.ConfigurationException(0x2300, "Unrecognized strategy option", None), "kvs-rejected"),
         (protocol.SyntaxException(0x2000, "no viable alternative", None), "kvs-rejected"),
-        (InvalidRequest("unconfigured table orders"), "kvs-unreachable"),
-        (InvalidRequest("Keyspace atlasdb_timelock does not exist"), "kvs-unreachable"),
+        (driver.InvalidRequest("unconfigured table orders"), "kvs-unreachable"),
+        (driver.InvalidRequest("Keyspace atlasdb_timelock does not exist"), "kvs-unreachable"),
         (protocol.OverloadedErrorMessage(0x1001, "Too many in flight hints", None), "kvs-unreachable"),
         (protocol.IsBootstrappingErrorMessage(0x1002, "Bootstrapping", None), "kvs-unreachable"),
-        (Unavailable("Cannot achieve", consistency=4, required_replicas=2, alive_replicas=1), "kvs-unreachable"),
-        (WriteFailure("Failed", consistency=4, required_responses=2, received_responses=1), "kvs-unreachable"),
+        (driver.Unavailable("Cannot achieve", consistency=4, required_replicas=2, alive_replicas=1), "kvs-unreachable"),
+        (driver.WriteFailure("Failed", consistency=4, required_responses=2, received_responses=1), "kvs-unreachable"),
     ],
 )
 def test_only_what_may_pass_by_itself_counts_as_a_store_that_is_away(error, code):
