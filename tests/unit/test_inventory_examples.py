@@ -128,24 +128,25 @@ def test_the_first_example_says_who_becomes_root_on_the_nodes_and_on_no_other_ho
         assert ("ansible_user" in found, found.get("ansible_become", False)) == (host in nodes, host in nodes)
 
 
-def read_table(page, heading):
-    """The rows of the first table under a heading."""
-    text = (DOCS / page).read_text(encoding="utf-8")
-    return re.search(rf"^## {heading}\n.*?^\|-[^\n]*\n(.*?)\n\n", text, re.MULTILINE | re.DOTALL)[1]
+def read_table(page, having):
+    """The rows of a page's first table that has this name or link."""
+    tables = re.findall(r"(?ms)^\|-[^\n]*\n(.*?)\n\n", (DOCS / page).read_text(encoding="utf-8"))
+    return next(table for table in tables if having in table)
 
 
-def first_column(page, heading):
-    """The names in the first column of the first table under a heading."""
-    rows = read_table(page, heading).splitlines()
+def first_column(page, having):
+    """The names in the first column of a page's first table that has this name."""
+    rows = read_table(page, f"`{having}`").splitlines()
     return [name for row in rows for name in re.findall(r"`(\w+)`", row.split("|")[1])]
 
 
 def test_the_table_of_set_ups_leads_to_the_page_of_each():
-    assert set(PAGES) <= set(re.findall(r"\]\((.*?)\)", read_table("inventory.md", "Which pages you need")))
+    assert set(PAGES) <= set(re.findall(r"\]\((.*?)\)", read_table("inventory.md", f"]({SETUPS[0]})")))
 
 
 def test_the_basic_table_has_every_required_variable_and_none_that_the_roles_lack():
-    named = {name for name in first_column("inventory.md", "Basic variables") if not name.startswith("ansible_")}
+    listed = first_column("inventory.md", "timelock_server_urls")
+    named = {name for name in listed if not name.startswith("ansible_")}
     known = {**NODE, **RUN}
     assert {name for name, spec in known.items() if spec.get("required")} <= named <= known.keys()
     assert "timelock_server_urls" in named
@@ -153,7 +154,7 @@ def test_the_basic_table_has_every_required_variable_and_none_that_the_roles_lac
 
 def test_each_manager_is_explained_and_the_example_has_all_that_commands_need():
     page = "setups/service-managers.md"
-    explained = first_column(page, "What to add to the inventory")
+    explained = first_column(page, "supervisord")
     assert sorted(explained) == sorted(NODE["atlasdb_service_manager"]["choices"])
     examples = [yaml_load(listing)["orders"]["vars"] for listing in read_listings(page)]
     (example,) = [each for each in examples if each.get("atlasdb_service_manager") == "command"]

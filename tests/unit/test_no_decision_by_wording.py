@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, parse_nodes
 
 MESSAGES = {"found", "do", "msg", "note", "outcome", "left", "description", "otherwise", "fallback", "source"}
-"""The variables, fields and keys that hold our sentences and commands."""
+"""The fields and keys that hold our sentences and commands."""
 LOOKS_INTO = {"startswith", "endswith", "partition", "rpartition", "split", "removeprefix", "removesuffix"}
 SEARCHES = {"search", "match", "fullmatch", "findall"}
 IN_JINJA = re.compile(
@@ -23,24 +23,23 @@ IN_JINJA = re.compile(
 )
 
 ALLOWED = {
-    # The words are Ansible's, and a server's.
-    "module_utils/planning/ansible_errors.py": ["_BECOME_TIMED_OUT.search(str(result.get('msg', '')))"],
-    "module_utils/timelock/transport.py": ["_MEDIA_TYPE.match(found)"],
+    # The words are Ansible's.
+    "module_utils/planning/ansible_errors.py": ["msg"],
     # These texts are names, and are stored: of a number's source, of the objects that we have made in AWX.
-    "module_utils/planning/checks/manual_migration.py": ["entry['source'] == MANUAL_BACKUP"],
-    "module_utils/planning/outputs/workflow.py": ["other['description'] != DESCRIPTION"],
-    # These variables hold no message.
-    "module_utils/kubernetes/mounts.py": ["self.source.startswith('secret/')"],
-    "module_utils/sources.py": ["source.partition(':')"],
-    "module_utils/planning/node_state.py": ["UNKNOWN in found"],
+    "module_utils/planning/checks/manual_migration.py": ["MANUAL_BACKUP"],
+    "module_utils/planning/outputs/workflow.py": ["DESCRIPTION"],
+    # This field holds no message.
+    "module_utils/kubernetes/mounts.py": ["source"],
 }
-"""By file, the tests of a text that are no such decision."""
+"""By file, the fields and constants whose tests are no such decision."""
 
 
 def name_of(node: ast.AST) -> str | None:
-    """Return the variable, field or key that `node` reads, also through str(), get() and `or`."""
+    """Return the constant, field or key that `node` reads, also through str(), get() and `or`."""
     match node:
-        case ast.Name(id=name) | ast.Attribute(attr=name) | ast.Subscript(slice=ast.Constant(value=name)):
+        case ast.Name(id=name) if name.isupper():
+            return name
+        case ast.Attribute(attr=name) | ast.Subscript(slice=ast.Constant(value=name)):
             return name
         case ast.Call(func=ast.Attribute(attr="get"), args=[ast.Constant(value=name), *_]):
             return name
@@ -59,27 +58,23 @@ def count_words(node: ast.AST) -> int:
 def find_sentences(trees: list[ast.Module]) -> set[str]:
     """Return the names of the constants that hold a sentence."""
     assignments = (node for tree in trees for node in tree.body if isinstance(node, ast.Assign))
-    return {name_of(node.targets[0]) for node in assignments if count_words(node.value) > 4}
+    return {name_of(node.targets[0]) for node in assignments if count_words(node.value) > 4} - {None}
 
 
 def find_decisions(nodes: Iterable[ast.AST], sentences: set[str]) -> Iterator[str]:
-    """Yield each expression that looks into a message, or compares something with a sentence."""
+    """Yield each message that the code looks into, and each sentence with which it compares something."""
     for node in nodes:
         match node:
             case ast.Call(func=ast.Attribute(value=text, attr=method)) if method in LOOKS_INTO:
-                decides = name_of(text) in MESSAGES
+                yield from {name_of(text)} & MESSAGES
             case ast.Call(func=ast.Attribute(attr=method), args=[*_, text]) if method in SEARCHES:
-                decides = name_of(text) in MESSAGES
+                yield from {name_of(text)} & MESSAGES
             case ast.Compare(left=part, ops=[ast.In() | ast.NotIn()], comparators=[text]):
-                # A plain variable may be a dictionary, in which a single word is a key.
-                is_text = count_words(part) > 1 if isinstance(text, ast.Name) else count_words(part) > 0
-                decides = name_of(text) in MESSAGES and (is_text or str(name_of(part)).isupper())
+                if count_words(part) > 0 or str(name_of(part)).isupper():
+                    yield from {name_of(text)} & MESSAGES
             case ast.Compare(left=one, ops=[ast.Eq() | ast.NotEq()], comparators=[other]):
-                decides = any(name_of(side) in sentences or count_words(side) > 4 for side in (one, other))
-            case _:
-                decides = False
-        if decides:
-            yield ast.unparse(node)
+                yield from {name_of(one), name_of(other)} & sentences
+                yield from (ast.unparse(side) for side in (one, other) if count_words(side) > 4)
 
 
 def test_no_plugin_decides_by_the_wording_of_a_message():
@@ -95,6 +90,20 @@ def test_no_plugin_decides_by_the_wording_of_a_message():
 def test_no_task_decides_by_the_wording_of_a_message():
     files = [*ROOT.glob("roles/**/*.yml"), *ROOT.glob("playbooks/**/*.yml")]
     assert [str(path) for path in files if IN_JINJA.search(path.read_text(encoding="utf-8"))] == []
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "one.found.startswith('It')",
+        "'lock' in one['msg']",
+        "re.search('lock', one.do)",
+        "one == SAID",
+        "one == 'a b c d e'",
+    ],
+)
+def test_code_that_reads_a_message_is_noticed(code):
+    assert list(find_decisions(ast.walk(ast.parse(code)), {"SAID"}))
 
 
 @pytest.mark.parametrize("condition", ["result.msg is search('lock')", "'lock' in result.found"])

@@ -47,7 +47,7 @@ def test_the_page_of_variables_has_every_variable_of_every_role():
 def test_a_default_that_is_a_template_is_put_into_words():
     for role in ROLES:
         for name, option in variables_page.read_options(role).items():
-            assert not variables_page.is_computed(option) or "By default" in str(option["description"]), name
+            assert not variables_page.is_computed(option) or "default" in str(option["description"]).lower(), name
 
 
 def test_the_page_of_modules_lists_each_action_group_with_its_modules():

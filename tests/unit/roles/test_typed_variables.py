@@ -10,7 +10,6 @@ The variables are taken from the argument specs, so a new one is covered without
 from __future__ import annotations
 
 import ast
-import re
 from collections.abc import Iterator
 
 import jinja2
@@ -133,15 +132,13 @@ def list_keys_read(nodes: list[ast.AST]) -> list[ast.expr]:
     converters = [call for call in calls if isinstance(call.func, ast.Name) and call.func.id in CONVERTERS]
     converted = [inner for call in converters for inner in ast.walk(call)]
     keys = [node.slice for node in nodes if isinstance(node, ast.Subscript)]
-    keys += [argument for call in calls if is_lookup(call) for argument in call.args]
+    keys += [argument for call in calls for argument in list_possible_keys(call)]
     return [key for key in keys if key not in converted]
 
 
-def is_lookup(call: ast.Call) -> bool:
-    """Return whether the ``call`` is one of ``get``, or is given a host's variables. Others only name a variable."""
-    if isinstance(call.func, ast.Attribute) and call.func.attr == "get":
-        return True
-    return any(re.search("variables|vars|seen", ast.unparse(argument)) for argument in call.args[:1])
+def list_possible_keys(call: ast.Call) -> list[ast.expr]:
+    """Return the arguments of ``get``, or those after a first one, which may be a host's variables."""
+    return call.args if isinstance(call.func, ast.Attribute) and call.func.attr == "get" else call.args[1:]
 
 
 def test_no_plugin_reads_such_a_variable_without_converting_it():

@@ -7,15 +7,12 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import stat
-from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of, summary, write
+from ansible_collections.atlasdb.timelock.tests.unit.json_page import find_explained
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
-
-PAGE = Path(__file__).parents[5] / "docs/json.md"
 
 
 def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells_and_has_a_short_summary(tmp_path):
@@ -30,16 +27,10 @@ def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells_and_h
     assert [(one["effect"], one["came"]) for one in end["effects"]][-1] == ("record", "changed")
     assert len(end["steps"]) == 9 and end["numbers"] and end["proofs"]
     assert end["unchecked"] == []
-    assert set(end) == _explained("`end`")
+    assert set(end) == find_explained(set(end))
     told = summary(report)
     assert told["run_id"] == runs.RUN_ID and told["by"] == runs.BY and len(json.dumps(told)) < 1000
     assert told["services"]["orders"]["outcome"] == "migrated" and told["services"]["orders"]["ts"] == str(runs.TS)
-
-
-def _explained(heading):
-    """The keys that the page on the format explains under a heading."""
-    (_before, part) = PAGE.read_text(encoding="utf-8").split(f"### {heading}\n")
-    return set(re.findall(r"^\| `([a-z_]+)` \|", part.partition("\n## ")[0], re.MULTILINE))
 
 
 def test_a_run_without_a_journal_has_a_report(tmp_path):

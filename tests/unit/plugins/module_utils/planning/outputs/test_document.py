@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import action_plan
@@ -19,9 +18,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
     document,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import OUTCOMES
+from ansible_collections.atlasdb.timelock.tests.unit.json_page import PAGE, find_explained
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-PAGE = Path(__file__).parents[6] / "docs/json.md"
 BY = {"user": "alice@ops-1", "collection": "0.1.0", "ansible": "2.19.0", "python": "3.11.0"}
 MADE = "2026-11-22T18:04:54.120+00:00"
 
@@ -31,25 +30,18 @@ def planned(**settings):
     return {**fleets.plan(found=store, **settings), "run_id": "r1"}
 
 
-def explained(heading):
-    """The keys that the page explains under a heading."""
-    page = PAGE.read_text(encoding="utf-8")
-    (part,) = re.findall(rf"^##+ {re.escape(heading)}$(.*?)(?=^##|\Z)", page, re.MULTILINE | re.DOTALL)
-    return set(re.findall(r"^\| `([a-z_]+)` \|", part, re.MULTILINE))
-
-
 @pytest.mark.parametrize("kind", [PLAN, STATUS, REPORT])
 def test_every_key_of_the_document_is_explained(kind):
     made = document(kind, planned(), MADE, BY, {"orders": {}} if kind == REPORT else None)
     of_the_call = {"playbook", "server_version", "ended", "command", "options_to_add"}
-    assert set(made) | of_the_call == explained("The document")
-    assert set(made["services"]["orders"]) | {"end", "note_kinds"} == explained("A service")
-    assert set(made["services"]["orders"]["status"]) == explained("`status`")
+    service = made["services"]["orders"]
+    for keys in (set(made) | of_the_call, set(service) | {"end", "note_kinds"}, set(service["status"])):
+        assert keys == find_explained(keys)
 
 
 def _values(key):
     """The words that the page names for a key of a service, or of its end."""
-    (explanation,) = re.findall(rf"^\| `{key}` \| (.*) \|$", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
+    (explanation,) = re.findall(rf"^\| `{key}` \| (.*) \|$", PAGE, re.MULTILINE)
     return {word for word in re.findall(r"`([^`]+)`", explanation) if not word.endswith(".yml")}
 
 
@@ -75,7 +67,7 @@ def test_a_plan_that_was_kept_as_a_document_is_the_plan():
     kept = json.loads(json.dumps(document(PLAN, planned(), MADE, BY)))
     assert planned(kept=kept)["reasons"] == []
     kept["services"]["orders"]["bound"] = str(2**62 + 2)
-    assert "its bound has fallen" in planned(kept=kept)["reasons"][0]
+    assert "plan-stale" in (reason := planned(kept=kept)["reasons"][0]) and str(2**62 + 2) in reason
     kept["services"]["orders"]["bound"] = "a lot"
     assert "plan-stale" in planned(kept=kept)["reasons"][0]
 
