@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
@@ -135,9 +136,8 @@ def test_side_by_side_each_service_has_its_own_steps_and_waits(printed, monkeypa
         assert _said(printed, "v2_playbook_on_task_start", task, False) == [f"== {name}"]
         callback.v2_runner_on_start(hosts[name], task)
     assert _said(printed, "v2_playbook_on_task_start", tasks["orders"], False) == [], "started anew"
-    assert [line.split()[:3] for line in _said(printed, "_say_long_waits")] == [
-        ["orders", "of-orders", "waits"], ["users", "of-users", "waits"],
-    ]  # fmt: skip
+    said = _said(printed, "_say_long_waits")
+    assert [line.split()[:2] for line in said] == [["orders", "of-orders"], ["users", "of-users"]]
     for name, task in tasks.items():
         assert _said(printed, "v2_runner_on_ok", SimpleNamespace(host=hosts[name], task=task, result={})) == []
     ended = SimpleNamespace(host=hosts["users"], task=_task("atlasdb.timelock.service_play"), result={})
@@ -147,14 +147,15 @@ def test_side_by_side_each_service_has_its_own_steps_and_waits(printed, monkeypa
 @pytest.mark.parametrize(
     ("counts", "said"),
     [
-        ({"changed": 2}, "== changed=4 over 2 hosts"),
-        ({"failures": 1, "unreachable": 1}, "== changed=0 failed=2 unreachable=2 over 2 hosts"),
+        ({"changed": 2}, ["changed=4", "2"]),
+        ({"failures": 1, "unreachable": 1}, ["changed=0", "failed=2", "unreachable=2", "2"]),
     ],
 )
 def test_the_last_line_says_what_failed(printed, counts, said):
     summary = {"changed": 0, "failures": 0, "unreachable": 0, **counts}
     stats = SimpleNamespace(processed=["orders-1", "orders-2"], summarize=lambda host: summary)
-    assert _said(printed, "v2_playbook_on_stats", stats) == [said]
+    (line,) = _said(printed, "v2_playbook_on_stats", stats)
+    assert re.findall(r"\S*\d", line) == said
 
 
 @given(NAMES, NAMES)
@@ -190,4 +191,4 @@ def test_a_pointer_to_the_manual_has_the_path_of_its_page(printed):
     (failure,) = _said(printed, "v2_runner_on_failed", _result(told))
     (verdict,) = _said(printed, "v2_runner_on_ok", _result(told, "atlasdb.timelock.say"))
     for line in (failure, verdict):
-        assert Path(line.partition("'Nodes stay held' in ")[2].rstrip(".")).is_file()
+        assert Path(re.search(r"/\S+\.md", line)[0]).is_file()

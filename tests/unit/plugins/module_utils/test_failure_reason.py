@@ -13,23 +13,23 @@ MADE_UP = "Task failed: Action failed: Unknown error."
 
 
 @pytest.mark.parametrize(
-    ("result", "reason"),
+    "result",
     [
-        ({"failed": True, "msg": "no such pool"}, "no such pool"),
-        ({"failed": True, "include": "/x.yml", "reason": "Could not find or access '/x.yml'"}, "access '/x.yml'"),
-        ({"failed": True, "msg": "HTTP Error 500: Unknown error."}, "HTTP Error 500"),
-        (None, "could not be included"),
-        ({"censored": "the output has been hidden"}, "hidden"),
-        ({"failed": True, "rc": 0, "msg": "", "failed_when_result": True}, "failed_when was true, after"),
-        ({"failed": True, "msg": MADE_UP, "failed_when_result": True}, "failed_when was true"),
-        ({"failed": True, "msg": MADE_UP, "attempts": 3}, "until was still false at attempt 3"),
-        ({"msg": "One or more items failed", "results": [{"msg": "well"}, {"failed": True, "msg": "ill"}]}, "ill"),
-        ({"failed": True, "msg": "no package", "results": ["a line of yum"]}, "no package"),
-        ({"skipped": True, "skip_reason": "Conditional result was False"}, "skipped"),
-        ({"unreachable": True}, "could not connect"),
-        ({"failed": True, "msg": "", "rc": 3}, "empty message, after a command's exit status 3"),
-        ({}, "no result"),
+        {"failed": True, "msg": "no such pool"},
+        {"failed": True, "include": "/x.yml", "reason": "Could not find or access '/x.yml'"},
+        {"failed": True, "msg": "HTTP Error 500: Unknown error."},
+        None,
+        {"censored": "the output has been hidden"},
+        {"failed": True, "rc": 0, "msg": "", "failed_when_result": True},
+        {"failed": True, "msg": MADE_UP, "failed_when_result": True},
+        {"failed": True, "msg": MADE_UP, "attempts": 3},
+        {"msg": "One or more items failed", "results": [{"msg": "well"}, {"failed": True, "msg": "ill"}]},
+        {"failed": True, "msg": "no package", "results": ["a line of yum"]},
+        {"skipped": True, "skip_reason": "Conditional result was False"},
+        {"unreachable": True},
+        {"failed": True, "msg": "", "rc": 3},
+        {},
     ],
 )
-def test_a_failure_is_explained_by_what_its_result_has(result, reason):
-    assert reason in describe_failure(result)
+def test_a_failure_is_explained_by_what_its_result_has(result, snapshot):
+    assert describe_failure(result) == snapshot

@@ -45,15 +45,16 @@ def test_the_table_has_no_section_that_no_message_names():
 @pytest.mark.parametrize("book", ["manual", "runbook"])
 def test_a_screen_shows_the_path_of_the_page_also_for_the_text_of_an_earlier_release(book):
     (line,) = wrap_lines([f"Start nothing. See 'Nodes stay held' in the {book}. Then go on."])
-    page = re.fullmatch(r"Start nothing\. See 'Nodes stay held' in (/.*)\. Then go on\.", line)[1]
+    page = re.fullmatch(r"Start nothing\. See 'Nodes stay held' [^/]*(/.*)\. Then go on\.", line)[1]
     assert "# Nodes stay held\n" in Path(page).read_text(encoding="utf-8")
 
 
 def test_a_refusal_has_no_path_since_it_may_be_stored():
-    assert Refusal("store-copied", "Found.").result()["do"].endswith("'The store is a copy' in the manual.")
+    advice = Refusal("store-copied", "Found.").result()["do"]
+    assert replace_pointers(advice, lambda section: section.page) != advice and ".md" not in advice
 
 
 def test_an_installation_without_the_pages_points_to_the_source(monkeypatch, tmp_path):
     monkeypatch.setattr(manual_paths, "_DOCS", tmp_path)
     shown = manual_paths.add_manual_paths("see 'Nodes stay held' in the manual")
-    assert shown == f"see 'Nodes stay held' in docs/{PAGES['Nodes stay held']} of the collection's source"
+    assert shown.startswith("see 'Nodes stay held' ") and f" docs/{PAGES['Nodes stay held']}" in shown

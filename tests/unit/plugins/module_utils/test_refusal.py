@@ -36,14 +36,6 @@ NAMES_A_RUN = re.compile(
     rf"\b({'|'.join(path.stem for path in ROOT.glob('playbooks/*.yml'))})\.yml"
     r"|\b([Rr]un|[Pp]lan) (the playbook |it )?again"
 )
-NO_ADVICE = (
-    "status.yml says how to continue", "Check them with status.yml", "Only status.yml can", "not even repair.yml",
-    "run server_list.yml when this run has ended", "repair.yml moves it", "repair.yml finishes the migration",
-    "resume.yml finishes the migration",
-    "skipped: another run is unfinished",
-    "server_list.yml gives all the", "For TimeLock, run migrate.yml afterwards", "reverse.yml rolls it back",
-)  # fmt: skip
-"""The sentences that name a playbook, and belong to no refusal: notes, results, and the text of a hold."""
 
 
 def sentences_in(path: Path) -> list[str]:
@@ -51,8 +43,10 @@ def sentences_in(path: Path) -> list[str]:
     return [text for text in find_texts(path) if re.search(r"\w\W? \w", text)]
 
 
-def test_no_advice_names_a_playbook_since_only_the_planner_knows_which_one_is_accepted():
+def test_no_advice_names_a_playbook_since_only_the_planner_knows_which_one_is_accepted(snapshot):
+    """The recorded sentences belong to no refusal: they are notes, results, and the text of a hold."""
     folders = ("action", "filter", "module_utils", "plugin_utils")
     texts = [text for one in folders for path in (ROOT / "plugins" / one).rglob("*.py") for text in sentences_in(path)]
     assert CODES["node-lost"] in texts
-    assert [text for text in texts if NAMES_A_RUN.search(text) and not any(one in text for one in NO_ADVICE)] == []
+    assert sorted(filter(NAMES_A_RUN.search, texts)) == snapshot
+    assert [code for code, advice in CODES.items() if NAMES_A_RUN.search(advice)] == []

@@ -25,39 +25,38 @@ REFUSED: HealthCheckResult = {"ok": False, "detail": "connection refused"}
 NOT_FOUND: HealthCheckResult = {"ok": False, "detail": "404", "status": 404}
 WELL = ServingSigns(is_running=True, named_ports=[8080], own_ports=[8080], listens_anywhere=True, health=HEALTHY)
 GONE = {"is_running": False, "manager_state": "inactive", "health": REFUSED}
-LACKS_8081 = "it does not listen on port 8081"
 
 
 @pytest.mark.parametrize(
-    ("changes", "state", "reason"),
+    ("changes", "state"),
     [
-        ({}, ServingState.SERVING, ""),
-        ({"health": None, "named_ports": []}, ServingState.SERVING, ""),
-        (GONE, ServingState.NO_PROCESS, "it has no process: inactive"),
-        ({**GONE, "is_port_in_use": True}, ServingState.UNMANAGED, "it has no process: inactive"),
-        ({**GONE, "health": HEALTHY}, ServingState.UNMANAGED, "it has no process: inactive"),
-        ({"is_suspended": True, "health": None}, ServingState.SUSPENDED, "its process is suspended"),
-        ({"named_ports": [8080, 8081]}, ServingState.PORT_IN_DOUBT, LACKS_8081),
-        ({"named_ports": [8081], "health": None}, ServingState.PORT_IN_DOUBT, LACKS_8081),
-        ({"named_ports": [8081], "health": REFUSED}, ServingState.HEALTH_IN_DOUBT, LACKS_8081),
-        ({"named_ports": [8081], "health": SICK}, ServingState.PORT_CLOSED, LACKS_8081),
-        ({"named_ports": [8081], "obstacle": "it waits"}, ServingState.PORT_CLOSED, LACKS_8081),
-        ({"named_ports": [8081], "health": None, "listens_anywhere": False}, ServingState.PORT_CLOSED, LACKS_8081),
-        ({"obstacle": "it waits", "health": SICK}, ServingState.BLOCKED, "it waits"),
-        ({"health": SICK}, ServingState.UNHEALTHY, "503"),
-        ({"health": HANGING}, ServingState.HEALTH_IN_DOUBT, "no answer"),
-        ({"health": HANGING, "listens_anywhere": False}, ServingState.UNHEALTHY, "no answer"),
-        ({"health": REFUSED, "listens_anywhere": False}, ServingState.UNHEALTHY, "connection refused"),
-        ({"health": REFUSED}, ServingState.HEALTH_IN_DOUBT, "connection refused"),
-        ({"health": NOT_FOUND}, ServingState.HEALTH_IN_DOUBT, "404"),
-        ({"health": {"ok": False, "detail": "1 of 2"}, "ready_pods": 1}, ServingState.SOME_PODS_READY, "1 of 2"),
+        ({}, ServingState.SERVING),
+        ({"health": None, "named_ports": []}, ServingState.SERVING),
+        (GONE, ServingState.NO_PROCESS),
+        ({**GONE, "is_port_in_use": True}, ServingState.UNMANAGED),
+        ({**GONE, "health": HEALTHY}, ServingState.UNMANAGED),
+        ({"is_suspended": True, "health": None}, ServingState.SUSPENDED),
+        ({"named_ports": [8080, 8081]}, ServingState.PORT_IN_DOUBT),
+        ({"named_ports": [8081], "health": None}, ServingState.PORT_IN_DOUBT),
+        ({"named_ports": [8081], "health": REFUSED}, ServingState.HEALTH_IN_DOUBT),
+        ({"named_ports": [8081], "health": SICK}, ServingState.PORT_CLOSED),
+        ({"named_ports": [8081], "obstacle": "it waits"}, ServingState.PORT_CLOSED),
+        ({"named_ports": [8081], "health": None, "listens_anywhere": False}, ServingState.PORT_CLOSED),
+        ({"obstacle": "it waits", "health": SICK}, ServingState.BLOCKED),
+        ({"health": SICK}, ServingState.UNHEALTHY),
+        ({"health": HANGING}, ServingState.HEALTH_IN_DOUBT),
+        ({"health": HANGING, "listens_anywhere": False}, ServingState.UNHEALTHY),
+        ({"health": REFUSED, "listens_anywhere": False}, ServingState.UNHEALTHY),
+        ({"health": REFUSED}, ServingState.HEALTH_IN_DOUBT),
+        ({"health": NOT_FOUND}, ServingState.HEALTH_IN_DOUBT),
+        ({"health": {"ok": False, "detail": "1 of 2"}, "ready_pods": 1}, ServingState.SOME_PODS_READY),
     ],
 )
 def test_a_node_gets_one_state_and_the_first_reason_that_applies(
-    changes: dict[str, Any], state: ServingState, reason: str
+    changes: dict[str, Any], state: ServingState, snapshot
 ) -> None:
     serving = judge_serving(WELL._replace(**changes))
-    assert (serving.state, serving.reason) == (state, reason)
+    assert serving.state == state and serving.reason == snapshot
 
 
 def test_a_node_that_is_not_proved_to_serve_is_not_therefore_harmless_to_stop() -> None:

@@ -58,7 +58,7 @@ def test_before_0_159_1_cql_had_a_port_of_its_own_and_no_hosts(cassandra):
     kvs = read_config(text, version="0.159.0").kvs
     assert (kvs["hosts"], kvs["port"], kvs["thrift_port"]) == (["a", "b"], 9043, 9161)
     problems = pairs(read_config(text, version="0.159.1"))
-    assert any(code == "config-invalid" and "servers (line 3 " in found for code, found in problems)
+    assert any(code == "config-invalid" and re.search(r"servers\b.*\b3\b", found) for code, found in problems)
 
 
 @pytest.mark.parametrize(
@@ -158,29 +158,30 @@ def test_addresses_that_only_the_controller_knows_are_given_by_overrides(cassand
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "code", "words"),
+    ("before", "after", "code"),
     [
-        (SERVERS, "", "config-invalid", "keyValueService has no servers"),
-        (SERVERS, "    servers: []\n", "config-invalid", "keyValueService has no servers"),
-        (SERVERS, "    servers: ['a:9160', 'b:9161']\n", "config-store-unsupported", "several ports: 9160, 9161"),
-        (SERVERS, "    servers: {type: wireless, hosts: [a]}\n", "config-invalid", "wireless"),
-        (SERVERS, "    servers: ['a:none']\n", "config-invalid", "a:none of servers"),
-        (SERVERS, "    servers: ['a']\n", "config-invalid", "a of servers"),
-        (SERVERS, "    servers: ['2001:db8::1']\n", "config-invalid", "2001:db8::1 of servers"),
-        (SERVERS, "    servers: ['a:99999']\n", "config-invalid", "port 99999"),
-        (SERVERS, "    servers: ['${HOST}:9160']\n", "config-secret-encrypted", "servers of the store"),
-        (SERVERS, "    servers: {type: default, thriftHosts: ['a:9160']}\n", "config-invalid", "default"),
-        ("replicationFactor: 3", "ssl: maybe", "config-invalid", "ssl"),
-        ("replicationFactor: 3", "ssl: ${TLS}", "config-secret-encrypted", "ssl of the store"),
-        (SERVERS, "    servers: a\n", "config-invalid", "servers must be a list"),
-        ("password: cassandra", "password: '${enc:AES:abc}'", "config-secret-encrypted", "password of the store"),
-        ("username: cassandra", "username: ${USER}", "config-secret-encrypted", "username of the store"),
+        (SERVERS, "", "config-invalid"),
+        (SERVERS, "    servers: []\n", "config-invalid"),
+        (SERVERS, "    servers: ['a:9160', 'b:9161']\n", "config-store-unsupported"),
+        (SERVERS, "    servers: {type: wireless, hosts: [a]}\n", "config-invalid"),
+        (SERVERS, "    servers: ['a:none']\n", "config-invalid"),
+        (SERVERS, "    servers: ['a']\n", "config-invalid"),
+        (SERVERS, "    servers: ['2001:db8::1']\n", "config-invalid"),
+        (SERVERS, "    servers: ['a:99999']\n", "config-invalid"),
+        (SERVERS, "    servers: ['${HOST}:9160']\n", "config-secret-encrypted"),
+        (SERVERS, "    servers: {type: default, thriftHosts: ['a:9160']}\n", "config-invalid"),
+        ("replicationFactor: 3", "ssl: maybe", "config-invalid"),
+        ("replicationFactor: 3", "ssl: ${TLS}", "config-secret-encrypted"),
+        (SERVERS, "    servers: a\n", "config-invalid"),
+        ("password: cassandra", "password: '${enc:AES:abc}'", "config-secret-encrypted"),
+        ("username: cassandra", "username: ${USER}", "config-secret-encrypted"),
     ],
 )
-def test_what_cannot_be_used_is_named(cassandra, before, after, code, words):
+def test_what_cannot_be_used_is_named(cassandra, before, after, code, snapshot):
     config = read_config(cassandra.replace(before, after))
     assert config.kvs is None
-    assert [problem.code for problem in config.problems if words in problem.found] == [code]
+    (found,) = [problem.found for problem in config.problems if problem.code == code]
+    assert found == snapshot
 
 
 @pytest.mark.parametrize(("given", "named"), [({"database": "x"}, "database"), ({"hosts": ["a", "b:9160"]}, "b:9160")])

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import documents
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.blocks import parse_pointer, pointer
@@ -26,24 +28,31 @@ def test_a_password_that_yaml_takes_for_something_else_since_nobody_quoted_it_is
     if library == "Python":
         monkeypatch.delattr(documents.yaml, "CSafeLoader", raising=False)
     found = refused(parse, f"user: orders\npassword: {password}\n").found
-    assert "hunter2" not in found and " in line " in found
+    assert "hunter2" not in found and re.search(r"\b[23]\b", found)
 
 
 INVALID = {
-    "YAML": ["a: [1", "a: b: c\n", "\tq: 1\n", "a: 1\n b: 2\n", "a: \x00\n", "{a: 1}}", "a: {b: ${SCHEMA}"],
-    "": ["a: *x\n", "a: \ud800\n", "a: &x *x\n"],
-    "second time": ["a: 1\nb: 2\na: 3\n", "x: {leader: 1, 'leader': 2}\n", 'x:\n  - y: 1\n    "y": 2\n'],
-    "several": ["a: 1\n---\nb: 1\n", "a: 1\n...\n---\nb: 1\n"],
-    "levels": ["[" * 101 + "]" * 101],
-    "nest": ["[" * 5000],  # A recent libyaml refuses it first, in its own words.
+    "no YAML": ["a: [1", "a: b: c\n", "\tq: 1\n", "a: 1\n b: 2\n", "a: \x00\n", "{a: 1}}", "a: {b: ${SCHEMA}"],
+    "no value": ["a: *x\n", "a: \ud800\n", "a: &x *x\n"],
+    "deeper than libyaml goes": ["[" * 5000],
+}
+NOT_PLAIN = {
+    "a key twice": ["a: 1\nb: 2\na: 3\n", "x: {leader: 1, 'leader': 2}\n", 'x:\n  - y: 1\n    "y": 2\n'],
+    "several documents": ["a: 1\n---\nb: 1\n", "a: 1\n...\n---\nb: 1\n"],
+    "too deep": ["[" * 101 + "]" * 101],
 }
 
 
-@pytest.mark.parametrize("words", INVALID)
-def test_what_is_not_one_plain_document_of_yaml_is_refused(words):
-    for text in INVALID[words]:
-        refusal = refused(parse, text)
-        assert refusal.code == "config-invalid" and words in refusal.found, text
+@pytest.mark.parametrize("texts", INVALID.values(), ids=INVALID)
+def test_what_is_no_yaml_is_refused(texts):
+    assert {refused(parse, text).code for text in texts} == {"config-invalid"}
+
+
+@pytest.mark.parametrize("texts", NOT_PLAIN.values(), ids=NOT_PLAIN)
+def test_what_is_not_one_plain_document_of_yaml_is_refused(texts, snapshot):
+    refusals = [refused(parse, text) for text in texts]
+    assert {refusal.code for refusal in refusals} == {"config-invalid"}
+    assert [refusal.found for refusal in refusals] == snapshot
 
 
 def test_placeholders_need_not_be_yaml_before_the_service_has_replaced_them():

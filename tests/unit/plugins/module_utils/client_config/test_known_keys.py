@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import known_keys
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
@@ -23,7 +25,7 @@ def test_an_unknown_key_is_refused_until_it_is_declared_harmless(postgres, befor
     text, line = postgres.replace(before, f"{indent}{name}: z\n{before}", 1), postgres.split(before)[0].count("\n") + 1
     config = read_config(text)
     (problem,) = config.problems
-    assert problem.code == "config-invalid" and key in problem.found and f"(line {line} " in problem.found
+    assert problem.code == "config-invalid" and key in problem.found and re.search(rf"\b{line}\b", problem.found)
     assert config.kvs is None and key in problem.do and known_keys.HARMLESS_KEYS_VARIABLE in problem.do
     config = read_config(text, harmless_keys=[key, "another"])
     assert (config.problems, config.harmless_keys, config.kvs["database"]) == ([], [key], "orders")
@@ -65,7 +67,7 @@ def test_a_null_is_a_text_for_old_clients(postgres):
     for version in (None, "0.107.0"):
         assert read_config(text, version=version).problems == []
     ((code, found),) = pairs(read_config(text, version="0.106.0"))
-    assert (code, found.startswith("keyValueService.ddl.tablePrefix is null")) == ("config-invalid", True)
+    assert code == "config-invalid" and "keyValueService.ddl.tablePrefix" in found and "null" in found
     assert read_config(text.replace("null", ""), version="0.106.0").problems == []
 
 

@@ -25,6 +25,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.tra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.sizes import CONFIG_LIMIT
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 ABOUT = {"version": "0.905.0", "timelock": TimelockBlock(["https://tl-1:8421"], {"trust_store_path": "/trust.pem"})}
 USUAL = POSTGRES + LEADER
@@ -91,7 +92,7 @@ def lines_run(work: Callable[[str], None], text: str) -> int:
 
 @pytest.mark.parametrize("shape", SHAPES)
 def test_twenty_more_entries_are_the_same_work_on_every_way_however_many_there_are(shape):
-    every_way(SHAPES[shape](20))  # Patterns are compiled at their first use.
+    every_way(SHAPES[shape](10))  # Patterns are compiled at their first use.
     small, middle, large = (lines_run(every_way, SHAPES[shape](count)) for count in (10, 30, 50))
     assert large - middle < 1.02 * (middle - small)
 
@@ -111,7 +112,9 @@ def test_a_line_of_a_megabyte_is_searched_once(shape):
     """No count sees into a regular expression. One that began anew at each character would not end today."""
     text = USUAL.replace(*LONG_VALUES[shape])
     config = read_config(text)
-    assert config.store == "relational" or "not valid YAML" in config.problems[0].found
+    assert config.store == "relational" or (
+        shape.startswith("not YAML") and config.problems[0].code == "config-invalid"
+    )
     assert "s3cret" not in mask(text)
 
 
@@ -124,14 +127,13 @@ def test_a_secret_at_the_end_of_a_long_chain_of_aliases_is_hidden():
     ["    a0: &a0 [" + "x" * 99 + "]\n" + each(60, "    aM: &aM [*aN, *aN]\n"), "    own: &own [*own]\n"],
     ids=["multiply", "contain themselves"],
 )
-def test_aliases_of_a_leader_block_that_cannot_be_written_out_are_refused_on_the_way_back(aliases):
+def test_aliases_of_a_leader_block_that_cannot_be_written_out_are_refused_on_the_way_back(aliases, snapshot):
     moved = to_timelock(USUAL + aliases, **ABOUT).install_text
-    with pytest.raises(Refusal, match="aliases expand beyond"):
-        to_embedded(moved + "# since\n", None, Former(USUAL + aliases), **ABOUT)
+    assert refused(to_embedded, moved + "# since\n", None, Former(USUAL + aliases), **ABOUT).found == snapshot
 
 
 def test_aliases_that_repeat_more_text_than_a_configuration_may_have_are_refused():
-    with pytest.raises(Refusal, match="aliases up to line 2 .* 4 MiB"):
+    with pytest.raises(Refusal, match=r"\b2\b.* 4 MiB"):
         parse(f"a: &a {'x' * 100_000}\nb: [{'*a, ' * 50}]\n")
 
 
@@ -139,7 +141,7 @@ def test_a_file_that_its_edit_would_bring_past_the_limit_is_refused_by_the_plan(
     """The node would not read what is staged, after the store is invalidated."""
     text = POSTGRES.ljust(CONFIG_LIMIT.max_bytes, "#")
     assert read_config(text).problems == []
-    with pytest.raises(Refusal, match=r"has 4194\d+ bytes, but a configuration may have at most 4 MiB"):
+    with pytest.raises(Refusal, match=r"\b4194\d+\b.* 4 MiB"):
         to_timelock(text, **ABOUT)
 
 

@@ -94,7 +94,7 @@ def test_a_block_that_returns_below_a_password_never_lands_under_another_key(tmp
     old, new = f"a: 1\natlasdb:\n  timelock: {{}}\n{STORE}{rest}", f"a: 1\natlasdb:\n{STORE}{LEADER}{rest}"
     patch = patch_of(tmp_path, old, new)
     filled_in = patch.replace(MASK, "hunter22")
-    assert "hunter" not in patch and patch.startswith(f"# Replace each {MASK}")
+    assert "hunter" not in patch and patch.startswith("# ") and MASK in patch.splitlines()[0]
     assert apply(old, patch) is None and results(old, filled_in) == [new, new]
     for used in (patch, filled_in):
         assert apply(old.replace(STORE, f"{STORE}ours:\n  b: 1\n"), used) is None

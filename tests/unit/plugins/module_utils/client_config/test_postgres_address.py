@@ -106,7 +106,7 @@ def test_host_is_part_of_a_url_and_may_be_several(postgres):
     several, bare, wrong = (postgres.replace("db.example", f"'{host}'") for host in ("b,a", "::1", "a:http,b"))
     assert different(several) == {"hosts": ["b:5432", "a:5433"], "port": 5432}
     assert different(bare) == {"hosts": ["::1"]}
-    assert refusal(wrong)[0] == "config-invalid" and "port http" in refusal(wrong)[1]
+    assert refusal(wrong)[0] == "config-invalid" and " http" in refusal(wrong)[1]
 
 
 @pytest.mark.parametrize(
@@ -246,19 +246,19 @@ def test_the_login_of_the_service_is_told_whoever_connects(postgres):
 @pytest.mark.parametrize(
     ("url", "options"),
     [
-        ("${URL}", ("url", "hosts, port and database")),
+        ("${URL}", ("url", "hosts", "port", "database")),
         ("jdbc:postgresql://${DB_HOST:-a/b:1}:5433/orders", ("host", "hosts")),
         ("jdbc:postgresql://db.example:5433/${DB}", ("dbName", "database")),
         ("jdbc:postgresql://db.example:5433/orders?currentSchema=${SCHEMA}", ("url.currentSchema", "search_path")),
         ("jdbc:postgresql://db.example:5433/orders?user=o&${SETTINGS}", ("url.${SETTINGS} ", "search_path")),
-        ("jdbc:aws-wrapper:postgresql://db.example/orders", ("url", "hosts, port and database")),
+        ("jdbc:aws-wrapper:postgresql://db.example/orders", ("url", "hosts", "port", "database")),
     ],
 )
 def test_a_url_that_only_the_service_can_resolve_is_called_that(postgres, url, options):
-    key, option = options
+    key, *overrides = options
     code, found, do = refusal(f"{postgres}      url: '{url}'\n")
     assert code == ("config-store-unsupported" if "aws" in url or "SETTINGS" in url else "config-secret-encrypted")
-    assert key in found and option in do
+    assert key in found and all(override in do for override in overrides)
 
 
 @pytest.mark.parametrize(
@@ -297,11 +297,11 @@ NO_URLS = ["//db", "//db/a/b", "/a", "//db/a?user=%zz", "//db/%zz"]
 @pytest.mark.parametrize(
     ("line", "named"),
     [
-        *((f"url: 'jdbc:postgresql:{url}'", "url of the connection") for url in NO_URLS),
-        ("url: postgresql://db/a", "url of the connection"),
+        *((f"url: 'jdbc:postgresql:{url}'", "url") for url in NO_URLS),
+        ("url: postgresql://db/a", "url"),
         ("connectionParameters: {sslmode: verify}", "verify"),
-        ("connectionParameters: {currentSchema: no}", "currentSchema in connectionParameters"),
-        ("connectionParameters: {currentSchema: 007}", "currentSchema in connectionParameters"),
+        ("connectionParameters: {currentSchema: no}", "currentSchema"),
+        ("connectionParameters: {currentSchema: 007}", "currentSchema"),
         ("testQuery: SELECT 1; SET search_path = z", "testQuery"),
         ("testQuery: SELECT set_config('search_path', 'z', false)", "testQuery"),
         ("testQuery: SET ROLE x", "testQuery"),

@@ -63,22 +63,22 @@ def test_a_held_file_is_known_by_its_first_line():
 
 
 @pytest.mark.parametrize(
-    ("rest", "words"),
+    "rest",
     [
-        ("  leader: {leaders: [a]}\n  timelock: {}\n", "both a leader and a timelock"),
-        ("  leader: {leaders: [a]}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n", "leader and a lock"),
-        ("  timelock: {" + SERVERS + "}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n", "timelock and a"),
-        ("  lock: {servers: [b]}\n", "only one of"),
-        ("  leader: {leaders: []}\n", "names no leaders"),
-        ("  leader: {leaders: [a]}\natlasDbRuntime: {timelockRuntime: {" + SERVERS + "}}\n", "both timelockRuntime"),
-        ("  timelock: {}\n", "names no server"),
-        ("  leader: yes\n", "not a block"),
-        ("  leader: {leaders: {a: b}}\n", "not a list"),
-        ("  namespace: [orders]\n", "not a single value"),
+        "  leader: {leaders: [a]}\n  timelock: {}\n",
+        "  leader: {leaders: [a]}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n",
+        "  timelock: {" + SERVERS + "}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n",
+        "  lock: {servers: [b]}\n",
+        "  leader: {leaders: []}\n",
+        "  leader: {leaders: [a]}\natlasDbRuntime: {timelockRuntime: {" + SERVERS + "}}\n",
+        "  timelock: {}\n",
+        "  leader: yes\n",
+        "  leader: {leaders: {a: b}}\n",
+        "  namespace: [orders]\n",
     ],
 )
-def test_what_the_client_would_not_start_with_is_invalid(postgres, rest, words):
-    assert any(code == "config-invalid" and words in found for code, found in pairs(read_config(postgres + rest)))
+def test_what_the_client_would_not_start_with_is_invalid(postgres, rest, snapshot):
+    assert [found for code, found in pairs(read_config(postgres + rest)) if code == "config-invalid"] == snapshot
 
 
 @pytest.mark.parametrize("text", ["a: [", "a: 1\na: 2\n", "server: {port: 1}\n", "", "- atlasdb\n", "just words\n"])
@@ -143,9 +143,9 @@ def test_a_block_of_a_runtime_file_with_a_store_is_the_one_whatever_its_name(pos
     assert (config.runtime_root, config.kvs["password"]) == ("/" + "/".join(above), "new")
 
 
-def test_two_runtime_blocks_are_invalid_unless_one_is_named(postgres):
+def test_two_runtime_blocks_are_invalid_unless_one_is_named(postgres, snapshot):
     runtime = "atlasdb-runtime: {sweep: {enabled: true}}\natlasdb: {sweep: {enabled: true}}\n"
-    assert "more than one AtlasDB runtime block" in read_config(postgres, runtime).problems[0].found
+    assert read_config(postgres, runtime).problems[0].found == snapshot
     assert read_config(postgres, runtime, runtime_root="/atlasdb").problems == []
 
 
@@ -176,10 +176,10 @@ def test_a_timelock_client_that_differs_is_a_mismatch(postgres):
     assert (config.mode, config.timelock.client, config.timelock.shape) == ("timelock", "other", "install")
 
 
-def test_a_service_without_any_name_is_invalid(cassandra):
+def test_a_service_without_any_name_is_invalid(cassandra, snapshot):
     config = read_config(cassandra.replace("    keyspace: myapp\n", ""))
     assert codes(config)[0] == "config-invalid"
-    assert "Neither namespace nor keyspace" in config.problems[0].found
+    assert config.problems[0].found == snapshot
 
 
 def test_nodes_of_one_service_agree_although_local_server_and_password_differ(postgres, leader):
@@ -213,8 +213,10 @@ def test_nodes_with_logins_of_their_own_are_not_of_one_service_whoever_looks(pos
 
 
 def test_a_mistake_in_the_runtime_file_is_told_from_one_in_the_install_file(postgres):
-    assert "runtime file" in read_config(postgres, "a: [").problems[0].found
-    assert "runtime" not in read_config("a: [", "a: 1\n").problems[0].found
+    names = {"names": ("/install.yml", "/runtime.yml")}
+    assert "/runtime.yml" in read_config(postgres, "a: [", **names).problems[0].found
+    assert "/runtime.yml" not in read_config("a: [", "a: 1\n", **names).problems[0].found
+    assert read_config(postgres, "a: [").problems[0].found != read_config("a: [", "a: 1\n").problems[0].found
 
 
 def test_a_runtime_block_of_any_name_is_known_by_what_it_holds(postgres):
@@ -248,10 +250,10 @@ def test_a_namespace_that_the_file_does_not_tell_is_given_and_written_down(
 
 
 @pytest.mark.parametrize("given", [{"database": 7}, {"namespace": False}, {"database": 7, "namespace": "007"}])
-def test_a_given_namespace_that_ansible_has_read_as_no_text_is_to_be_quoted(postgres, given):
+def test_a_given_namespace_that_ansible_has_read_as_no_text_is_to_be_quoted(postgres, given, snapshot):
     config = read_config(postgres.replace("dbName: orders", "dbName: ${DB}"), overrides=given)
     assert config.namespace is None
-    assert any(f"{next(iter(given))} in quotes" in problem.do for problem in config.problems)
+    assert [problem.do for problem in config.problems] == snapshot
 
 
 def test_a_given_namespace_does_not_replace_one_that_the_file_tells(postgres):

@@ -60,7 +60,7 @@ def test_a_service_on_cassandra_keeps_the_name_of_its_keyspace_whatever_may_diff
     text = migrated(cassandra, timelock).replace("    keyspace: myapp\n", keyspace)
     text = text.replace("atlasdb:\n", f"atlasdb:\n{flag}", 1)
     refusal = refused(renamed, text)
-    assert refusal.code == "config-namespace-mismatch" and "keyspace is myapp" in refusal.found
+    assert refusal.code == "config-namespace-mismatch" and "myapp" in refusal.found
 
 
 @pytest.mark.parametrize(

@@ -46,7 +46,7 @@ def test_a_file_of_json_stays_json_where_the_list_is_the_only_key_of_its_block(p
 def test_a_list_under_an_anchor_that_is_used_elsewhere_is_refused_with_its_file_and_line(postgres):
     text = postgres + "  timelock: &ours {serversList: {servers: [https://x:1]}}\nmonitor: *ours\n"
     line = postgres.count("\n") + 1
-    with pytest.raises(Refusal, match=rf"&ours.*\(line {line} of /etc/orders.yml\)"):
+    with pytest.raises(Refusal, match=rf"&ours.*\b{line}\b.*/etc/orders.yml"):
         replace_servers(text, None, RIGHT, version="0.905.0", names=("/etc/orders.yml", ""))
 
 

@@ -72,7 +72,7 @@ def side_effects(node, rendered=None, **options):
 )
 def test_a_template_that_changes_another_key_is_refused_by_its_name_unless_that_is_listed(own, keys):
     (refusal,) = side_effects(probe(), own + FOR_TIMELOCK)
-    assert refusal["code"] == "config-template" and refusal["found"].endswith(f"blocks: {keys}.")
+    assert refusal["code"] == "config-template" and refusal["found"].endswith(f": {keys}.")
     assert side_effects(probe(), own + FOR_TIMELOCK, template_changes=keys.split(", ")) == []
 
 
@@ -97,7 +97,7 @@ def with_key_store(password):
 
 
 @pytest.mark.parametrize(
-    ("file", "advice"), [({"mode": "0644"}, "chmod o-r '/run time.yml'"), ({"is_in_config_map": True}, "a Secret")]
+    ("file", "advice"), [({"mode": "0644"}, "chmod o-r '/run time.yml'"), ({"is_in_config_map": True}, "Secret")]
 )
 def test_a_password_goes_into_no_file_that_anybody_can_read(file, advice):
     node = probe(runtime="atlasdb: {}\n", **file)

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import codes, pairs
@@ -15,14 +17,14 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client
         ("{type: memory}", "memory"),
         ("{type: jdbc}", "jdbc"),
         ("{type: rocksdb}", "rocksdb"),
-        ("{type: relational, ddl: {type: oracle}, connection: {type: oracle, sid: a}}", "not supported"),
+        ("{type: relational, ddl: {type: oracle}, connection: {type: oracle, sid: a}}", "oracle"),
         ("{type: relational, ddl: {type: h2}, connection: {type: h2, dbName: a}}", "h2"),
     ],
 )
 def test_a_store_that_is_not_built_is_unsupported(block, words):
     config = read_config(f"atlasdb:\n  namespace: a\n  keyValueService: {block}\n")
     assert codes(config) == ["config-store-unsupported"]
-    assert words in config.problems[0].found
+    assert words in config.problems[0].found.lower()
     assert config.kvs is None
 
 
@@ -31,7 +33,7 @@ def test_what_the_connection_lacks_is_named_until_it_is_given(postgres, key, ove
     text = "".join(row for row in postgres.splitlines(keepends=True) if key not in row)
     config = read_config(text)
     ((code, found),) = pairs(config)
-    assert (code, config.kvs) == ("config-invalid", None) and f"{key} (line 12 " in found
+    assert (code, config.kvs) == ("config-invalid", None) and re.search(rf"{key}\b.*\b12\b", found)
     assert read_config(text, overrides={override: "given"}).problems == []
 
 
@@ -70,22 +72,22 @@ def test_a_store_that_cannot_be_read_is_refused(postgres, before, after, code):
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "found"),
+    ("before", "after"),
     [
-        ("host: db.example", "host: 0123", "host in connection is 0123 without quotes"),
-        ("port: 5433", "port: 05432", "port in connection is 05432 without quotes"),
-        ("port: 5433", "port: 0x1538", "port in connection is 0x1538 without quotes"),
-        ("dbName: orders", "dbName: no", "dbName in connection is no without quotes"),
-        ("dbName: orders", "dbName: *name", "dbName in connection is the alias *name"),
-        ("dbLogin: palantir", "dbLogin: 1e3", "dbLogin in connection is 1e3 without quotes"),
-        ('dbPassword: "s3cret"', "dbPassword: 007", "dbPassword in connection is not quoted"),
-        ("ddl:\n", "ddl:\n      tablePrefix: on\n", "tablePrefix in ddl is on"),
+        ("host: db.example", "host: 0123"),
+        ("port: 5433", "port: 05432"),
+        ("port: 5433", "port: 0x1538"),
+        ("dbName: orders", "dbName: no"),
+        ("dbName: orders", "dbName: *name"),
+        ("dbLogin: palantir", "dbLogin: 1e3"),
+        ('dbPassword: "s3cret"', "dbPassword: 007"),
+        ("ddl:\n", "ddl:\n      tablePrefix: on\n"),
     ],
 )
-def test_what_atlasdb_reads_as_another_text_is_refused(postgres, before, after, found):
+def test_what_atlasdb_reads_as_another_text_is_refused(postgres, before, after, snapshot):
     config = read_config(f"name: &name orders\n{postgres}".replace(before, after))
     assert codes(config) == ["config-invalid"]
-    assert config.problems[0].found.startswith(found) and "in quotes" in config.problems[0].do
+    assert [config.problems[0].found, config.problems[0].do] == snapshot
     assert "007" not in config.problems[0].found
 
 

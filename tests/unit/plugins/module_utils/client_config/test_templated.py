@@ -64,22 +64,23 @@ def test_a_runtime_file_of_its_own_is_edited():
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "found"),
+    ("old", "new"),
     [
-        ("  namespace: orders\n", "", "namespace orders added"),
-        ("  timelock: {}\n", "", "timelock added"),
-        ("  timelock: {}\n", "  timelock: {}\n  leader: {leaders: [a]}\n", "leader removed"),
-        ("namespace: orders", "namespace: users", "config-namespace-mismatch"),
-        ("tl-1:8421", "tl-9:8421", "config-other-timelock"),
-        ("/etc/trust.jks", "/tmp/other.jks", "config-other-timelock"),
-        ("host: db", "host: db2", "gives kvs as"),
-        ("s3cret", "another", "password differs"),
-        ("atlasdb:\n", "atlasdb: [\n", "config-invalid"),
+        ("  namespace: orders\n", ""),
+        ("  timelock: {}\n", ""),
+        ("  timelock: {}\n", "  timelock: {}\n  leader: {leaders: [a]}\n"),
+        ("namespace: orders", "namespace: users"),
+        ("tl-1:8421", "tl-9:8421"),
+        ("/etc/trust.jks", "/tmp/other.jks"),
+        ("host: db", "host: db2"),
+        ("s3cret", "another"),
+        ("atlasdb:\n", "atlasdb: [\n"),
     ],
 )
-def test_what_is_not_this_service_on_timelock_is_refused(old, new, found):
+def test_what_is_not_this_service_on_timelock_is_refused(old, new, snapshot):
     refusal = refused(render, NEW.replace(old, new, 1))
-    assert refusal.code == "config-template" and found in refusal.found
+    assert refusal.code == "config-template"
+    assert refusal.found.partition("YAML: ")[0] == snapshot  # The rest is the parser's.
     assert "s3cret" not in str(refusal) and "another" not in refusal.found
 
 

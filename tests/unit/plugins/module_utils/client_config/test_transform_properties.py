@@ -114,8 +114,8 @@ def distinct(text):
     """Whether the generated keys are: it is not promised, and a key that stands twice is refused."""
     try:
         parse(text)
-    except Refusal as refusal:
-        assert "second time" in refusal.found
+    except Refusal:
+        assert yaml.compose(text), "it is YAML, which allows that"
         return False
     return True
 
@@ -125,8 +125,9 @@ def transformed(text, version="0.905.0", runtime_root=None):
     try:
         return to_timelock(text, version=version, timelock=TIMELOCK, runtime_root=runtime_root)
     except Refusal as refusal:
-        assert "cannot be edited safely" in refusal.found
-        assert re.search(r"[|>]\+", text)
+        assert refusal.code == "config-invalid"
+        clipped = re.sub(r"([|>])\+", r"\1", text)
+        assert to_timelock(clipped, version=version, timelock=TIMELOCK, runtime_root=runtime_root)
         hypothesis.reject()
 
 

@@ -161,10 +161,10 @@ def test_what_cannot_be_transformed_is_refused(postgres, timelock, change, versi
     assert refused(to_timelock, change(postgres), version=version, timelock=timelock).code == code
 
 
-def test_one_block_named_for_both_purposes_is_refused(postgres, timelock):
+def test_one_block_named_for_both_purposes_is_refused(postgres, timelock, snapshot):
     roots = {"root": "/atlasdb", "runtime_root": "/atlasdb"}
     refusal = refused(to_timelock, postgres, version="0.905.0", timelock=timelock, **roots)
-    assert refusal.code == "config-invalid" and "as the install block and as the runtime block" in refusal.found
+    assert (refusal.code, refusal.found) == ("config-invalid", snapshot)
 
 
 OF_RUNTIME = "atlasDbRuntime: {{timelockRuntime: {{serversList: {{servers: {}, sslConfiguration: {}}}}}}}\n".format

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import transform
@@ -221,27 +223,25 @@ def test_only_the_named_one_of_several_blocks_changes(after):
 
 
 @pytest.mark.parametrize(
-    ("text", "words"),
+    "text",
     [
-        ("base: &b\n" + STORE + "atlasdb: *b\n", "anchor &b"),
-        ("atlasdb: &b\n" + STORE + "copy: *b\n", "anchor &b"),
-        ("all: &b\n  atlasdb:\n  " + STORE + "copy: *b\n", "anchor &b"),
-        ("atlasdb:\n" + STORE + "  leader: {leaders: &l [a]}\nhosts: *l\n", "(line 3 of "),
-        ("base: &b {leader: {leaders: [a]}}\natlasdb:\n  <<: *b\n" + STORE, "merges"),
-        (
-            "? atlasdb\n: ? leader\n  : {leaders: [a]}\n  ? keyValueService\n  : {type: cassandra, keyspace: myapp}\n",
-            "before the key",
-        ),
+        "base: &b\n" + STORE + "atlasdb: *b\n",
+        "atlasdb: &b\n" + STORE + "copy: *b\n",
+        "all: &b\n  atlasdb:\n  " + STORE + "copy: *b\n",
+        "atlasdb:\n" + STORE + "  leader: {leaders: &l [a]}\nhosts: *l\n",
+        "base: &b {leader: {leaders: [a]}}\natlasdb:\n  <<: *b\n" + STORE,
+        "? atlasdb\n: ? leader\n  : {leaders: [a]}\n  ? keyValueService\n  : {type: cassandra, keyspace: myapp}\n",
     ],
 )
-def test_what_cannot_be_edited_without_touching_something_else_is_refused(refused, text, words):
+def test_what_cannot_be_edited_without_touching_something_else_is_refused(refused, text, snapshot):
     found = refused(text, names=("/install.yml", "/runtime.yml"))
-    assert "cannot be edited safely" in found and words in found and " of /install.yml" in found
+    assert "/install.yml" in found
+    assert found == snapshot
 
 
-def test_a_scalar_that_would_take_up_the_empty_lines_behind_a_block_is_refused(refused, after):
+def test_a_scalar_that_would_take_up_the_empty_lines_behind_a_block_is_refused(refused, after, snapshot):
     text = "atlasdb:\n  note: |+\n    words\n  leader: {leaders: [a]}\n\n" + STORE
-    assert "would add a line break to a block scalar (line 2 of " in refused(text)
+    assert refused(text) == snapshot
     assert after(text.replace("|+", "|")) == "atlasdb:\n" + NEW + "  note: |\n    words\n\n" + STORE
 
 
@@ -256,16 +256,16 @@ def test_a_file_that_ends_inside_a_block_scalar_is_told_how_to_keep_that_value(t
     twin = f"twin: {style}\n  words\n"
     with pytest.raises(Refusal) as refusal:
         edit(f"{twin}banner: {style}\n  words")
-    assert f"block scalar ({'line 3 of /b' if has_runtime_file else 'line 5 of /a'})" in refusal.value.found
-    assert "|- or >-" in refusal.value.do
+    assert re.search(r"\b3\b.*/b" if has_runtime_file else r"\b5\b.*/a", refusal.value.found)
+    assert "|-" in refusal.value.do and ">-" in refusal.value.do
     assert edit(f"{twin}banner: {style[0]}-\n  words")["banner"] == "words"
 
 
 def test_a_block_reached_by_an_alias_is_refused_for_editing_but_read(refused):
     text = "base: &b\n" + STORE + "atlasdb: *b\n"
     assert read_config(text, root="/atlasdb").namespace == "myapp"
-    assert "anchor &b" in refused(text, root="/atlasdb")
-    assert "anchor &b" in refused("all: &b\n  atlasdb:\n  " + STORE + "copy: *b\n", root="/copy/atlasdb")
+    assert "&b" in refused(text, root="/atlasdb")
+    assert "&b" in refused("all: &b\n  atlasdb:\n  " + STORE + "copy: *b\n", root="/copy/atlasdb")
 
 
 def test_a_runtime_file_that_is_no_block_of_keys_is_refused(refused):
@@ -288,15 +288,14 @@ def test_a_runtime_file_that_is_no_block_of_keys_is_refused(refused):
         lambda text: text.replace("\n", "\r\n"),
     ],
 )
-def test_an_edit_that_went_wrong_is_noticed_before_anybody_sees_it(refused, monkeypatch, damage):
+def test_an_edit_that_went_wrong_is_noticed_before_anybody_sees_it(refused, monkeypatch, damage, snapshot):
     """The proof must hold against faults of the editing itself, so the editing is made faulty."""
     honest = transform.edited
     text = "# mine\natlasdb:\n" + STORE + "  leader: {leaders: [a]}\n  sweep: {enabled: true}\n"
     monkeypatch.setattr(transform, "edited", lambda plan: damage(honest(plan)))
-    assert "cannot be edited safely" in refused(text)
+    assert refused(text).partition("YAML: ")[0] == snapshot  # The rest is the parser's.
 
 
-def test_a_proof_that_a_second_time_changes_nothing_is_part_of_every_run(refused, monkeypatch):
+def test_a_proof_that_a_second_time_changes_nothing_is_part_of_every_run(refused, monkeypatch, snapshot):
     monkeypatch.setattr(transform, "proved", lambda plan, text: plan.document)
-    assert "repeating the edit" in refused("atlasdb:\n" + STORE)
-    assert "repeating the edit" in refused("atlasdb:\n" + STORE, None)
+    assert refused("atlasdb:\n" + STORE) == refused("atlasdb:\n" + STORE, None) == snapshot

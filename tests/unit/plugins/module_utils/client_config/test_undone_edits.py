@@ -76,30 +76,30 @@ def planned(text, option, run, runtime=None, rendered=None):
 
 
 @pytest.mark.parametrize(
-    ("text", "option", "run", "effect"),
+    ("text", "option", "run"),
     [
-        (EMBEDDED, LOCAL_SERVER, {}, "adds a leader block"),
-        (POSTGRES, "dw.atlasdb.leader.leaders[0]", {}, "adds a leader block"),
-        (POSTGRES, "dw.atlasdb.timestamp.servers", {}, "adds a timestamp block"),
-        (EMBEDDED, INSTALL_LIST + "servers", {}, "the new list"),
-        (EMBEDDED, CONNECTION + "dbLogin", FENCE, "the login orders_new"),
-        (EMBEDDED, CONNECTION + "dbPassword", FENCE, "the login orders_new"),
-        (EMBEDDED, CONNECTION + "connectionParameters.user", FENCE, "the login orders_new"),
-        (CASSANDRA, "dw.atlasdb.keyValueService.credentials.password", FENCE, "the login orders_new"),
-        (EMBEDDED, INSTALL_LIST + "sslConfiguration.keyStorePassword", REVERSE, "adds a timelock block"),
-        (WITH_RUNTIME, RUNTIME_LIST + "servers[0]", REVERSE, "adds a timelockRuntime block"),
-        (EMBEDDED, CONNECTION + "dbPassword", {**REVERSE, **FENCE}, "the login palantir"),
-        (EMBEDDED, "dw.atlasdb.namespace", RENAME, "the new namespace shop"),
-        (EMBEDDED, "dw.atlasdb.timelock.client", RENAME, "the new namespace shop"),
-        (EMBEDDED, "dw.atlasdb.keyValueService.namespace", RENAME, "the new namespace shop"),
-        (EMBEDDED, INSTALL_LIST + "servers", NEW_LIST, "the new list"),
-        (WITH_RUNTIME, RUNTIME_LIST + "servers[1]", NEW_LIST, "the new list"),
+        (EMBEDDED, LOCAL_SERVER, {}),
+        (POSTGRES, "dw.atlasdb.leader.leaders[0]", {}),
+        (POSTGRES, "dw.atlasdb.timestamp.servers", {}),
+        (EMBEDDED, INSTALL_LIST + "servers", {}),
+        (EMBEDDED, CONNECTION + "dbLogin", FENCE),
+        (EMBEDDED, CONNECTION + "dbPassword", FENCE),
+        (EMBEDDED, CONNECTION + "connectionParameters.user", FENCE),
+        (CASSANDRA, "dw.atlasdb.keyValueService.credentials.password", FENCE),
+        (EMBEDDED, INSTALL_LIST + "sslConfiguration.keyStorePassword", REVERSE),
+        (WITH_RUNTIME, RUNTIME_LIST + "servers[0]", REVERSE),
+        (EMBEDDED, CONNECTION + "dbPassword", {**REVERSE, **FENCE}),
+        (EMBEDDED, "dw.atlasdb.namespace", RENAME),
+        (EMBEDDED, "dw.atlasdb.timelock.client", RENAME),
+        (EMBEDDED, "dw.atlasdb.keyValueService.namespace", RENAME),
+        (EMBEDDED, INSTALL_LIST + "servers", NEW_LIST),
+        (WITH_RUNTIME, RUNTIME_LIST + "servers[1]", NEW_LIST),
     ],
 )
-def test_an_option_that_would_undo_an_edit_is_named_although_it_is_declared_harmless(text, option, run, effect):
+def test_an_option_that_would_undo_an_edit_is_named_although_it_is_declared_harmless(text, option, run, snapshot):
     (problem,) = planned(text, option, run)["problems"]
-    assert option in problem["found"] and effect in problem["found"]
-    assert "harmless" not in problem["do"]
+    assert option in problem["found"] and "atlasdb_config_harmless_keys" not in problem["do"]
+    assert problem["found"] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_the_options_of_a_workload_count_like_those_of_a_host(monkeypatch):
 
 def test_nobody_is_advised_to_declare_an_option_of_the_leader_block_harmless():
     (problem,) = read_config(EMBEDDED, java_options=[LOCAL_SERVER]).problems
-    assert LOCAL_SERVER in problem.found and "harmless" not in problem.do
+    assert LOCAL_SERVER in problem.found and "atlasdb_config_harmless_keys" not in problem.do
 
 
 def with_option(nodes):
@@ -157,7 +157,7 @@ def with_option(nodes):
 def test_the_plan_refuses_before_the_stop_and_names_node_and_option(asked):
     (refusal,) = fleets.orders(with_option(fleets.three()), **asked)["refusals"]
     assert refusal["code"] == "config-invalid"
-    assert refusal["found"].startswith(f"orders-2: The Java option {LOCAL_SERVER} would undo")
+    assert refusal["found"].startswith("orders-2: ") and LOCAL_SERVER in refusal["found"]
 
 
 def test_the_option_keeps_no_abort_from_restoring_the_nodes():

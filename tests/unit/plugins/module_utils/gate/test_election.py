@@ -46,26 +46,26 @@ def each(names, own, leaders, quorum, **more):
 
 THREE = each("abc", "@", "a b c", 2)
 SPLIT = {
-    "no block beside blocks": ([*THREE, Voter("d", None)], "file of d has no leader block"),
-    "pods without a block": ([Voter("a", None, 2)], "2 processes"),
-    "each names itself": (each("ab", "@", "@", 1), "a, b names only one node"),
-    "one image": (each("ab", "localhost", "localhost", 1), "a, b names only one node"),
-    "two spellings": ([voter("a", "a", "a", 1), voter("b", "127.0.0.1", "127.0.0.1", 1, machine="a")], "only one"),
-    "pods that name their address": (each("a", "${IP}", "${IP}", 1, processes=3), "3 processes"),
-    "such a pod under an autoscaler": (each("a", "${IP}", "${IP}", 1, spare=1), "2 processes"),
-    "a hidden quorum of a list of one": (each("ab", "@", "@", "${Q}"), "only one node"),
-    "a hidden list with a quorum of one": (each("ab", "${ME}", "${ALL}", 1), "only one node"),
-    "one beside a node that was not read": ([voter("a", "a", "a", 1), UNREAD], "only one node"),
-    "one beside three": ([*THREE, voter("d", "d", "d", 1)], "a and d can both"),
-    "one name twice": ([*THREE[:2], voter("c", "a", "a b c", 2)], "a, c have the same localServer"),
-    "one name in two spellings": ([THREE[0], voter("b", "http://A:3828/", "http://A:3828/ b c", 2)], "localServer"),
-    "pods with one name": (each("a", "a", "a b c", 2, processes=3), "3 processes of a have the same"),
-    "localhost in one list": (each("abc", "localhost", "localhost b c", 2, machine=""), "localServer"),
-    "more pods than names": (each("a", "${ME}", "a b c", 2, processes=4), "3 nodes, and 4 processes"),
-    "more nodes than a hidden list has": (each("abcd", "${ME}", "${ALL}", 2), "3 nodes"),
-    "two pairs": ([*each("ab", "@", "a b", 2), *each("cd", "@", "c d", 2)], "a and c can both"),
-    "lists that overlap": ([*THREE, voter("d", "d", "b c d", 2)], "a and d can both"),
-    "a node that votes twice": ([THREE[0], voter("b", "localhost", "localhost b c", 2), THREE[2]], "at once"),
+    "no block beside blocks": [*THREE, Voter("d", None)],
+    "pods without a block": [Voter("a", None, 2)],
+    "each names itself": each("ab", "@", "@", 1),
+    "one image": each("ab", "localhost", "localhost", 1),
+    "two spellings": [voter("a", "a", "a", 1), voter("b", "127.0.0.1", "127.0.0.1", 1, machine="a")],
+    "pods that name their address": each("a", "${IP}", "${IP}", 1, processes=3),
+    "such a pod under an autoscaler": each("a", "${IP}", "${IP}", 1, spare=1),
+    "a hidden quorum of a list of one": each("ab", "@", "@", "${Q}"),
+    "a hidden list with a quorum of one": each("ab", "${ME}", "${ALL}", 1),
+    "one beside a node that was not read": [voter("a", "a", "a", 1), UNREAD],
+    "one beside three": [*THREE, voter("d", "d", "d", 1)],
+    "one name twice": [*THREE[:2], voter("c", "a", "a b c", 2)],
+    "one name in two spellings": [THREE[0], voter("b", "http://A:3828/", "http://A:3828/ b c", 2)],
+    "pods with one name": each("a", "a", "a b c", 2, processes=3),
+    "localhost in one list": each("abc", "localhost", "localhost b c", 2, machine=""),
+    "more pods than names": each("a", "${ME}", "a b c", 2, processes=4),
+    "more nodes than a hidden list has": each("abcd", "${ME}", "${ALL}", 2),
+    "two pairs": [*each("ab", "@", "a b", 2), *each("cd", "@", "c d", 2)],
+    "lists that overlap": [*THREE, voter("d", "d", "b c d", 2)],
+    "a node that votes twice": [THREE[0], voter("b", "localhost", "localhost b c", 2), THREE[2]],
 }
 ONE = {
     "no node": [],
@@ -101,9 +101,10 @@ IN_DOUBT = {
 }
 
 
-@pytest.mark.parametrize(("voters", "reason"), SPLIT.values(), ids=SPLIT)
-def test_two_that_can_lead_at_once_are_named_with_the_reason(voters, reason):
-    assert reason in judge_election(voters).split
+@pytest.mark.parametrize("voters", SPLIT.values(), ids=SPLIT)
+def test_two_that_can_lead_at_once_are_named_with_the_reason(voters, snapshot):
+    split = judge_election(voters).split
+    assert split and split == snapshot
 
 
 @pytest.mark.parametrize("voters", ONE.values(), ids=ONE)

@@ -479,10 +479,10 @@ def test_a_waiver_for_missing_nodes_lasts_for_its_run_and_no_longer():
 # The fence and the bound
 
 
-def test_a_second_service_behind_a_fence_stays_on_record_until_the_operator_says_that_it_has_ended():
+def test_a_second_service_behind_a_fence_stays_on_record_until_the_operator_says_that_it_has_ended(snapshot):
     reading = store(ACTIVE, entry(each(HELD), bound=BOUND), MOVED, numbers={"bound": BOUND})
     noted = write(reading, changes={"fence": {"old": "orders"}}, sessions=SOMEBODY).changes
-    assert "A second timestamp service is live" in noted["fenced_service"]
+    assert noted["fenced_service"] == snapshot
     forget = {"fenced_service": None}
     fenced = store(ACTIVE, entry(each(HELD)), fence=noted["fence"], fenced_service=noted["fenced_service"])
     assert refusal_of(write, fenced, Start(EMBEDDED, NODES)) == "proof-missing"

@@ -101,10 +101,11 @@ def test_a_service_may_stand_for_another_name_or_for_a_machine():
 
 
 @pytest.mark.parametrize(
-    ("host", "port", "said"),
-    [("pg.db", 1, "port 1 .*5432"), ("pg.db", 5432, "no ready pod"), ("a.db", 1, "loop")],
+    ("host", "port"),
+    [("pg.db", 1), ("pg.db", 5432), ("a.db", 1)],
 )
-def test_a_name_that_leads_nowhere_says_why(host, port, said):
+def test_a_name_that_leads_nowhere_says_why(host, port, snapshot):
     cluster = Cluster().service("db", "pg", "10.96.0.1").service("db", "a", externalName="a.db")
-    with pytest.raises(ClusterRouteError, match=said):
+    with pytest.raises(ClusterRouteError) as raised:
         cluster.targets(host, port)
+    assert str(raised.value) == snapshot

@@ -97,10 +97,10 @@ def no_deadline(write):
     return "(Forbidden): exceeded quota: ending" if "activeDeadlineSeconds" in str(write.body) else ""
 
 
-def test_a_write_is_refused_only_for_a_run_that_makes_it(monkeypatch):
+def test_a_write_is_refused_only_for_a_run_that_makes_it(monkeypatch, snapshot):
     Admitting(1, rule=no_deadline).stand_in(monkeypatch)
     (objection,) = ask(Run(1))
-    assert objection["is_grave"] and "patch pod/orders-1" in objection["found"] and "quota" in objection["do"]
+    assert objection["is_grave"] and "patch pod/orders-1" in objection["found"] and objection["do"] == snapshot
     assert objection["is_of_dry_run"]
     Run(1).migrate()
     assert ask(Run(2), OLD, embedded=True, from_timelock=True) == []

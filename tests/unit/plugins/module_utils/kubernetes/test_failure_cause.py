@@ -12,22 +12,18 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
 
 LOGS = read_logs("2.1.2-text")
 FOR_MEMORY, BY_ITSELF = {"exitCode": 137, "reason": "OOMKilled"}, {"exitCode": 1, "reason": "Error"}
-NO_MEMORY = "OOMKilled: its last process was killed by the kernel for lack of memory"
 
 
 @pytest.mark.parametrize(
-    ("ended", "log", "kind", "cause"),
+    ("ended", "log", "kind"),
     [
-        (FOR_MEMORY, "killed", "out-of-memory", f"{NO_MEMORY}; no cause in the log"),
-        (FOR_MEMORY, "no answer", "out-of-memory", NO_MEMORY),
-        (
-            {"exitCode": 137, "reason": "Error"}, "killed after a request has failed", "ended",
-            "its last process ended with status 137, which usually means SIGKILL; no cause in the log",
-        ),
-        (BY_ITSELF, "unknown key", "configuration", "config.yml: Unrecognized field at: atlasdb.timelok"),
+        (FOR_MEMORY, "killed", "out-of-memory"),
+        (FOR_MEMORY, "no answer", "out-of-memory"),
+        ({"exitCode": 137, "reason": "Error"}, "killed after a request has failed", "ended"),
+        (BY_ITSELF, "unknown key", "configuration"),
     ],
 )  # fmt: skip
-def test_a_start_and_a_later_reading_name_the_same_cause_first(monkeypatch, ended, log, kind, cause):
+def test_a_start_and_a_later_reading_name_the_same_cause_first(monkeypatch, ended, log, kind, snapshot):
     cluster, run = Cluster().stand_in(monkeypatch), Run(1)
     run.stage(), run.stop()
 
@@ -42,8 +38,9 @@ def test_a_start_and_a_later_reading_name_the_same_cause_first(monkeypatch, ende
     monkeypatch.setattr(cluster, "read_log", lambda *_arguments: LOGS[log])
     started, read = run.start(), run.info()["cause"]
     assert started["code"] == "node-unhealthy", started
-    assert (started["cause_kind"], started["cause"]) == (read["kind"], read["line"]) == (kind, cause)
-    assert started["found"].startswith(f"{cause}. ") and ("more memory" in started["do"]) == (ended is FOR_MEMORY)
+    assert started["cause_kind"] == read["kind"] == kind and started["cause"] == read["line"]
+    assert started["found"].startswith(f"{started['cause']}. ")
+    assert [started["cause"], started["do"]] == snapshot
 
 
 def test_a_cause_shows_the_paths_in_the_container_and_no_other_variable(monkeypatch):

@@ -136,12 +136,12 @@ def test_a_later_run_takes_a_gated_workload_over_once(cluster):
     assert [later.stage()["changed"] for _call in range(2)] == [True, False]
 
 
-def test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back(cluster):
+def test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back(cluster, snapshot):
     cluster.lost = {"pod/orders-1"}
     run = Run(1)
     run.stage()
     refusal = run.stop()
-    assert refusal["code"] == "proof-missing" and "pod/orders-1" in refusal["found"] and "fence" in refusal["do"]
+    assert refusal["code"] == "proof-missing" and "pod/orders-1" in refusal["found"] and refusal["do"] == snapshot
     assert codes([run.put_back()]) == []
     cluster.lost = set()
     assert_serves(cluster, OLD)
@@ -155,11 +155,11 @@ def test_a_single_replica_gets_no_second_pod_beside_a_lost_one(cluster):
     assert Run(1).put_back()["code"] == "node-still-running" and len(cluster.pods) == 1
 
 
-def test_a_pod_that_vanishes_is_remembered_behind_a_fence_until_somebody_vouches(cluster):
+def test_a_pod_that_vanishes_is_remembered_behind_a_fence_until_somebody_vouches(cluster, snapshot):
     cluster.lost = {"pod/orders-1"}
     fenced = Run(1, fenced=True)
     fenced.stage()
-    assert "the end of pod/orders-1 was NOT seen" in fenced.stop()["proofs"][1]["detail"]
+    assert fenced.stop()["proofs"][1]["detail"] == snapshot
     del cluster.objects["pod/orders-1"]
     assert codes([fenced.start()]) == [] and Run(2).info()["workload"]["lost"] == ["pod/orders-1"]
     assert Run(2).stop()["code"] == "proof-missing"
@@ -219,13 +219,13 @@ def test_a_pod_that_comes_and_goes_between_readings_is_awaited_only_if_it_may_ha
     assert run.stop().get("code") == code and cluster.now >= 3
 
 
-def test_the_pods_of_a_deleted_workload_are_let_go_and_one_that_was_lost_stays_on_record(cluster):
+def test_the_pods_of_a_deleted_workload_are_let_go_and_one_that_was_lost_stays_on_record(cluster, snapshot):
     cluster.lost = {"pod/orders-1"}
     Run(1).stop()
     assert not Run(2).call("release_pods")["changed"] and len(cluster.pods) == 2
     del cluster.objects["deployment/orders"]
     cluster.objects["pod/orders-1"]["metadata"]["deletionGracePeriodSeconds"] = 0
-    assert "finalizer" in Run(2).info()["found"] and "repair" in Run(2).info()["do"]
+    assert Run(2).info()["msg"] == snapshot
     assert [Run(2).call("release_pods")["changed"] for _twice in range(2)] == [True, False]
     assert not any(pod["metadata"].get("finalizers") for pod in cluster.pods)
     del cluster.objects["pod/orders-1"]

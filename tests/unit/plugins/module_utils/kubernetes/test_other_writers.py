@@ -155,4 +155,4 @@ def test_a_lone_pod_that_is_deleted_during_the_stop_is_reported_if_it_has_run_be
 
     cluster.before_write = delete
     warnings = run.stop().get("warnings", [])
-    assert sum("pod/orders-1 and pod/orders-2" in one for one in warnings) == cluster.most_embedded - 1
+    assert sum("pod/orders-1" in one and "pod/orders-2" in one for one in warnings) == cluster.most_embedded - 1

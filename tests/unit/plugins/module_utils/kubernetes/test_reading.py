@@ -25,6 +25,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import parse_config_override_options
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import run_on_controller
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 ENDED, NOT_FOUND = {"terminated": {"reason": "Error"}}, {"terminated": {"reason": "ContainerStatusUnknown"}}
 WRITTEN_BY = {
@@ -130,19 +131,16 @@ def test_a_pod_that_mounts_only_other_keys_does_not_share_the_file():
 
 
 @pytest.mark.parametrize(
-    ("spec", "said"),
+    "spec",
     [
-        (
-            {"containers": [{"name": "orders", "volumeMounts": [{"name": "x", "mountPath": "/etc/o/in"}]}]},
-            "in the image",
-        ),
-        (spec_with({"hostPath": {}}), "neither a ConfigMap nor a Secret"),
-        (spec_with({"configMap": {"name": "o"}}, subPathExpr="$(POD)"), "subPathExpr"),
+        {"containers": [{"name": "orders", "volumeMounts": [{"name": "x", "mountPath": "/etc/o/in"}]}]},
+        spec_with({"hostPath": {}}),
+        spec_with({"configMap": {"name": "o"}}, subPathExpr="$(POD)"),
     ],
 )
-def test_a_file_that_no_run_can_write_is_refused_with_its_origin(spec, said):
-    with pytest.raises(Refusal, match=f"config-not-writable.*{said}"):
-        found_in(spec)
+def test_a_file_that_no_run_can_write_is_refused_with_its_origin(spec, snapshot):
+    refusal = refused(found_in, spec)
+    assert refusal.code == "config-not-writable" and refusal.found == snapshot
 
 
 def test_options_that_override_the_file_are_found_in_a_shells_line():
@@ -177,20 +175,21 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
 
 
 @pytest.mark.parametrize(
-    ("printed", "found", "do"),
+    ("printed", "found"),
     [
-        ('(Forbidden): secrets is forbidden: User "a" cannot create resource "secrets"', "Forbidden", "the Role"),
-        ("You must be logged in to the server (Unauthorized)", "must be logged in", "the Role"),
-        ("error: invalid configuration: no server found for cluster", "invalid", "Log in"),
-        ('(Forbidden): secrets "o" is forbidden: exceeded quota: small, requested: secrets=1', "quota: small", "quota"),
-        ('(Forbidden): admission webhook "w" denied the request: hunter22', "Forbidden", "admission rule"),
+        ('(Forbidden): secrets is forbidden: User "a" cannot create resource "secrets"', "Forbidden"),
+        ("You must be logged in to the server (Unauthorized)", "must be logged in"),
+        ("error: invalid configuration: no server found for cluster", "invalid"),
+        ('(Forbidden): secrets "o" is forbidden: exceeded quota: small, requested: secrets=1', "quota: small"),
+        ('(Forbidden): admission webhook "w" denied the request: hunter22', "Forbidden"),
     ],
 )
-def test_what_a_quota_or_an_admission_rule_rejects_is_not_laid_to_the_login(printed, found, do):
+def test_what_a_quota_or_an_admission_rule_rejects_is_not_laid_to_the_login(printed, found, snapshot):
     kubectl = Kubectl("", "shop", False, lambda *_call: SimpleNamespace(status=1, words=printed))
     with pytest.raises(Refusal, match="^workload-denied") as raised:
         kubectl.create({**SECRET, "data": {"install.yml": "hunter22"}})
-    assert found in raised.value.found and do in raised.value.do and "hunter22" not in str(raised.value)
+    assert found in raised.value.found and "hunter22" not in str(raised.value)
+    assert raised.value.do == snapshot
 
 
 def test_no_preference_of_the_operator_reaches_kubectl(monkeypatch):
@@ -202,7 +201,7 @@ def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monk
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(WriteBlockedInCheckMode):
         Kubectl("", "", check_mode=True, runner=run_on_controller).patch(SECRET, {})
-    with pytest.raises(Refusal, match="controller-requirements.*Install kubectl"):
+    with pytest.raises(Refusal, match="controller-requirements.*kubectl"):
         Kubectl("", "", check_mode=True, runner=run_on_controller).get(["secret/o"])
 
 

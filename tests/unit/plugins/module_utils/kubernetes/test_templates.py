@@ -63,23 +63,26 @@ def rendering(monkeypatch, keys, command="/scripts/init.sh", made=TEMPLATE, volu
 )
 def test_the_template_is_found_by_its_name_or_is_named(monkeypatch, keys, command, named, key):
     rendering(monkeypatch, keys, command)
-    assert Run(1, templates=named).info()["workload"]["template"]["key"] == f"{key} of configmap/orders"
+    told = Run(1, templates=named).info()["workload"]["template"]["key"].split()
+    assert (told[0], told[-1]) == (key, "configmap/orders")
 
 
 @pytest.mark.parametrize(
     ("keys", "volume", "named", "code", "said"),
     [
         (["a", "b"], None, {}, "config-not-writable", "atlasdb_kubernetes_templates"),
-        (["install.yml.a", "install.yml.b"], None, {}, "config-not-writable", "any of /templates/install.yml.a, "),
-        (["a"], None, {"/etc/o/install.yml": "/opt/a"}, "config-missing", "does not mount /opt/a"),
-        (["a"], None, {"/etc/o/install.yml": "/templates/b"}, "config-missing", "there is no b of"),
+        (["install.yml.a", "install.yml.b"], None, {}, "config-not-writable", "/templates/install.yml.a, "),
+        (["a"], None, {"/etc/o/install.yml": "/opt/a"}, "config-missing", "/opt/a"),
+        (["a"], None, {"/etc/o/install.yml": "/templates/b"}, "config-missing", " b "),
         (["install.yml"], {"persistentVolumeClaim": {}}, {}, "config-not-writable", "persistentVolumeClaim"),
     ],
 )
-def test_a_template_that_is_in_doubt_is_refused_with_what_is_needed(monkeypatch, keys, volume, named, code, said):
+def test_a_template_that_is_in_doubt_is_refused_with_what_is_needed(
+    monkeypatch, keys, volume, named, code, said, snapshot
+):
     rendering(monkeypatch, keys, volume=volume)
     refusal = Run(1, templates=named).info()
-    assert refusal["code"] == code and said in refusal["msg"]
+    assert refusal["code"] == code and said in refusal["msg"] and refusal["found"] == snapshot
 
 
 def look(**overrides):
@@ -95,9 +98,9 @@ def look(**overrides):
         (TEMPLATE.replace("SECRET", "hunter22"), {}, ["password"]),
         (TEMPLATE.replace("SECRET", "hunter22"), {"password": "hunter22"}, []),
         (TEMPLATE.replace("dbName: orders", "dbName: other"), {}, ["database", "namespace"]),
-        (TEMPLATE + "  namespace: other\n", {}, ["a setting that is refused as config-namespace-mismatch"]),
+        (TEMPLATE + "  namespace: other\n", {}, ["config-namespace-mismatch"]),
         (TEMPLATE.partition("  leader")[0], {}, ["leader_count", "mode"]),
-        ("no: atlasdb\n", {}, ["a setting that is refused as config-invalid"]),
+        ("no: atlasdb\n", {}, ["config-invalid"]),
     ],
 )
 def test_the_file_in_a_pod_is_compared_with_the_template_and_stays_out_of_the_plan(
@@ -105,7 +108,7 @@ def test_the_file_in_a_pod_is_compared_with_the_template_and_stays_out_of_the_pl
 ):
     rendering(monkeypatch, ["install.yml"], made=made)
     found = look(**overrides)
-    assert found["config"]["differs_in_pod"] == differences
+    assert [told.split()[-1] for told in found["config"]["differs_in_pod"]] == differences
     assert "hunter22" not in repr({key: value for key, value in found.items() if key not in ("kvs", "content")})
 
 

@@ -82,11 +82,11 @@ def asked(one, may_try, path):
     return check_pods_reach_timelock(one, question, may_try)
 
 
-@pytest.mark.parametrize(("may_try", "held", "why"), [(False, False, "step 1"), (True, True, "no pod is ready")])
-def test_no_pod_is_asked_by_the_plan_or_in_an_outage(may_try, held, why):
+@pytest.mark.parametrize(("may_try", "held"), [(False, False), (True, True)])
+def test_no_pod_is_asked_by_the_plan_or_in_an_outage(may_try, held, snapshot):
     empty, untried = asked(workload(SECRET, {}, held), may_try, "/etc/tls/empty.jks")["findings"]
-    assert (empty["weight"], empty["found"]) == ("fails", "the trust store /etc/tls/empty.jks is empty")
-    assert untried["weight"] == "unchecked" and untried["found"].startswith(f"whether the pods reach TimeLock: {why}")
+    assert (empty["weight"], untried["weight"]) == ("fails", "unchecked")
+    assert [empty["found"], untried["found"]] == snapshot
 
 
 def test_a_proxy_among_the_options_of_java_is_a_detour():

@@ -153,25 +153,26 @@ def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
 
 
 @pytest.mark.parametrize(
-    ("start", "stop", "found", "is_grave"),
+    ("start", "stop", "is_grave"),
     [
-        ("sleep 1 && start", "stop", "atlasdb_start_command contains &&", True),
-        ("sleep 1; start", "stop", "contains ;", True),
-        ("java -jar a.jar >/hunter2 2>&1 &", "stop", "contains >", True),
-        ("orders start >/hunter2 2>&1", "orders stop", "contains >", False),
-        ("start", "kill $(cat /run/x)", "atlasdb_stop_command contains $(", False),
-        ("orders stop", "orders  stop", "are the same", True),
-        ("/bin/true", "/bin/true", "are the same", True),
-        ("orders restart", "orders restart", "are the same", False),
-        ("orders stop", "orders start", "atlasdb_start_command ends with stop", True),
-        ("/bin/sh -c 'cd /opt && start > log &'", "stop --url=a&b --password=a>b;", None, None),
-        ("start --java '>=17' --separator '|' --also \"a && b\" --java >=17", r"find /run -exec stop \;", None, None),
-        ("start --name='a | b' \"it's\" '&'", "stop '$(x)'", None, None),
+        ("sleep 1 && start", "stop", True),
+        ("sleep 1; start", "stop", True),
+        ("java -jar a.jar >/hunter2 2>&1 &", "stop", True),
+        ("orders start >/hunter2 2>&1", "orders stop", False),
+        ("start", "kill $(cat /run/x)", False),
+        ("orders stop", "orders  stop", True),
+        ("/bin/true", "/bin/true", True),
+        ("orders restart", "orders restart", False),
+        ("orders stop", "orders start", True),
+        ("/bin/sh -c 'cd /opt && start > log &'", "stop --url=a&b --password=a>b;", None),
+        ("start --java '>=17' --separator '|' --also \"a && b\" --java >=17", r"find /run -exec stop \;", None),
+        ("start --name='a | b' \"it's\" '&'", "stop '$(x)'", None),
     ],
 )
-def test_commands_that_would_fail_in_the_outage_are_named_before(start, stop, found, is_grave):
+def test_commands_that_would_fail_in_the_outage_are_named_before(start, stop, is_grave, snapshot):
     manager = _manager("command", "x", start_command=start, stop_command=stop)
     slips = manager.slips()
-    assert [(found in slip.found, slip.is_refusal) for slip in slips] == ([(True, is_grave)] if found else [])
+    assert [slip.is_refusal for slip in slips] == ([] if is_grave is None else [is_grave])
+    assert [slip.found for slip in slips] == snapshot
     assert "hunter2" not in str(slips)
     assert manager.after_stop()["why_not_startable"] is None, "who only reads the file is not to be refused"

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -37,7 +38,7 @@ def test_a_hold_that_stays_behind_is_named_until_the_link_is_back(deployed):
     deployed.hold()
     deploy(deployed, "2")
     refusal = check_release_link_not_moved(deployed.node(), RUN.run_id)
-    assert "/releases/1 to " in refusal.found and refusal.do.endswith("/releases/1 again.")
+    assert re.search("/releases/1 .*/releases/2", refusal.found) and "/releases/1" in refusal.do
     assert [(one["found"], one["is_grave"]) for one in info.look(deployed.node(), [], [])["objections"]] == [
         (refusal.found, False)
     ]

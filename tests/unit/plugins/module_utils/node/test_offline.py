@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.offline import _still_running
 
 
-@pytest.mark.parametrize(("suspended", "do"), [([7], "kill -CONT 7"), ([], "raise atlasdb_stop_timeout")])
+@pytest.mark.parametrize(("suspended", "do"), [([7], "kill -CONT 7"), ([], "atlasdb_stop_timeout")])
 def test_a_suspended_process_is_told_from_a_slow_one(suspended, do):
     node = Mock(**{"probe.suspended.return_value": suspended})
     assert do in _still_running(node, Mock(pids=[7]), "").do

@@ -47,9 +47,7 @@ RETRY = (
 NOT_READY = "ERROR [{now}] shop.Orders: No order\n! com.palantir.exception.NotInitializedException: not yet\n"
 REQUEST = "ERROR [{now}] shop.Orders: Error handling a request\n! java.lang.IllegalStateException: closed\n"
 SUCCESS = LOGGER + "Initialized TimeLockMigrator on the attempt 2 in 10401 milliseconds\n"
-AS_JSON = (
-    '{{"level":"INFO","time":"{now}","message":"{0} {{}} on the attempt {{}}","params":{{"className":"{1}"}}}}\n'
-)
+AS_JSON = '{{"level":"INFO","time":"{now}","message":"{0} {{}} on the attempt {{}}","params":{{"className":"{1}"}}}}\n'
 
 
 def json_line(words: str, part: str) -> str:
@@ -118,12 +116,12 @@ def test_a_hold_remembers_the_ports_that_the_service_has_chosen(host):
 
 
 @pytest.mark.parametrize("endpoints", [[], TIMELOCK])
-def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host, endpoints):
+def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host, endpoints, snapshot):
     node, path = run(host, has=(), usual=[8080])
     refusal = refused(online.Starting(node, endpoints, path).await_service, None)
-    assert refusal.code == "node-unhealthy" and "does not listen on port 8080" in refusal.found
+    assert refusal.code == "node-unhealthy" and "8080" in refusal.found
     young = dataclasses.replace(node, service=dataclasses.replace(node.service, start_timeout=300))
-    assert "port 8080" in info.look(young, [], [])["obstacle"]
+    assert info.look(young, [], [])["obstacle"] == snapshot
 
 
 @pytest.mark.parametrize("served", [False, True])
@@ -166,13 +164,13 @@ FILES = (
 
 
 @pytest.mark.parametrize(("file", "known"), [*((file, None) for file in FILES), ("a: 1\n", [7199, 8080])])
-def test_a_node_that_listens_and_accepts_nobody_has_not_started_although_its_jmx_answers(host, file, known):
+def test_a_node_that_listens_and_accepts_nobody_has_not_started_although_its_jmx_answers(host, file, known, snapshot):
     host.config.write_text(file)
     node, path = run(host, has=(LISTENING, JMX))
     node = dataclasses.replace(node, before={"answering_ports": known} if known else {})
     host.silent_ports = {8080}
-    assert "port 8080, but does not answer" in refused(online.Starting(node, [], path).await_service, None).found
-    assert "port 8080, but does not answer" in info.look(node, [], [])["obstacle"]
+    obstacle = info.look(node, [], [])["obstacle"]
+    assert obstacle == snapshot and obstacle in refused(online.Starting(node, [], path).await_service, None).found
     host.silent_ports = set()
     assert online.Starting(node, [], path).await_service(None)[0]["answered"] and info.look(node, [], [])["answered"]
 

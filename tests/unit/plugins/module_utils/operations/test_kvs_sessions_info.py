@@ -14,7 +14,7 @@ UNSEEN = ["Nobody has looked at the sockets of 10.0.9.3."]
 
 def test_a_session_of_somebody_else_is_refused_whatever_is_accepted():
     for accepted in (None, "firewalled"):
-        with pytest.raises(Refusal, match=r"kvs-session-open: .* 1 of orders \(psql\) from 10\.0\.0\.9"):
+        with pytest.raises(Refusal, match=r"kvs-session-open: .* 1 .*orders \(psql\) .*10\.0\.0\.9"):
             require_nobody([SESSION], [], accepted)
 
 

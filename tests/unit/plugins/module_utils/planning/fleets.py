@@ -255,3 +255,8 @@ def way_out(found, stores, timelock, **asked):
 def codes(planned: dict) -> list[str]:
     """The codes of the refusals in the plan of a service or of a fleet."""
     return [refusal["code"] for refusal in planned["refusals"]]
+
+
+def notes(planned: dict, kind: str) -> list[str]:
+    """The notes of a service's plan that are of this ``kind``: "accepted", "unchecked" or "note"."""
+    return [text for text, one in zip(planned["notes"], planned["note_kinds"], strict=True) if one["kind"] == kind]

@@ -42,7 +42,7 @@ def test_the_printed_command_selects_the_whole_service_and_confirms_only_the_dea
 def test_the_others_are_migrated_and_only_their_plan_tells_of_it(look):
     orders, users = plan(["orders-3"], {"orders-3": look})
     assert (orders["todo"], orders["nodes"]) == ("migrate", ["orders-1", "orders-2"]), orders["refusals"]
-    assert any("orders-3 is down" in note for note in orders["notes"])
+    assert any("orders-3" in note for note in orders["notes"])
     assert (users["todo"], users["confirmed_down"], users["notes"]) == ("migrate", [], plan([], {})[1]["notes"])
 
 

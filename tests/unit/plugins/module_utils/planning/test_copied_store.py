@@ -35,26 +35,32 @@ def planned(nodes: list, store: dict, timelock: dict = fleets.TIMELOCK, **asked)
     return plan["services"]["orders"], status["services"]["orders"], "\n".join(status["lines"])
 
 
-@pytest.mark.parametrize("states", [EMBEDDED, ("leader down",) * 3, ON_TIMELOCK])
-@pytest.mark.parametrize(
-    ("more", "words"),
-    [
-        ({"identity": {**fleets.IDENTITY, "database": "shop"}}, "written in the database shop"),
-        ({}, "the database orders of another cluster"),
-        (OWN_NAMES, "another installation of orders"),
-        ({"identity": fleets.IDENTITY}, "shop, or is a physical copy"),
-        ({"identity": fleets.IDENTITY, "service": "orders"}, "of orders, or is a physical copy"),
-        ({"unfinished": True, "holder": fleets.record()["holder"]}, "a copy from the service shop"),
-    ],
-)
-def test_a_copy_of_a_migrated_store_is_named_and_no_advice_comes_from_its_record(states, more, words):
-    store = fleets.invalidated(record=original(**more), corroboration=PUNCHED)
-    _plan, status, screen = planned(fleets.nodes(*states), store)
-    assert (status["codes"], status["do"], status["alarming"]) == (["store-copied"], "see store-copied", True)
-    assert not (status["then"] or status["otherwise"] or status["start"]) and status["last_run"] == "none"
-    effect = "fast-forward the namespace orders" if states == ON_TIMELOCK else "raise the bound"
-    assert words in screen and f"{effect} to a safe number above 7000000" in screen
-    assert "shop-1" not in screen and "live" not in screen
+COPIES = {
+    "another database": {"identity": {**fleets.IDENTITY, "database": "shop"}},
+    "another cluster": {},
+    "another installation": OWN_NAMES,
+    "physical": {"identity": fleets.IDENTITY},
+    "physical, of the same name": {"identity": fleets.IDENTITY, "service": "orders"},
+    "during a run": {"unfinished": True, "holder": fleets.record()["holder"]},
+}
+
+
+@pytest.mark.parametrize("more", COPIES.values(), ids=COPIES)
+def test_a_copy_of_a_migrated_store_is_named_and_no_advice_comes_from_its_record(more, snapshot):
+    store, found = fleets.invalidated(record=original(**more), corroboration=PUNCHED), set()
+    for states in (EMBEDDED, ("leader down",) * 3, ON_TIMELOCK):
+        _plan, status, screen = planned(fleets.nodes(*states), store)
+        assert (status["codes"], status["do"], status["alarming"]) == (["store-copied"], "see store-copied", True)
+        assert not (status["then"] or status["otherwise"] or status["start"]) and status["last_run"] == "none"
+        assert "7000000" in screen and "shop-1" not in screen
+        found.add(status["first"]["found"])
+    assert sorted(found) == snapshot
+
+
+@pytest.mark.parametrize("states", [EMBEDDED, ("leader down",) * 3, ON_TIMELOCK], ids=lambda states: states[0])
+def test_the_source_that_the_nodes_of_a_copy_use_is_to_be_raised(states, snapshot):
+    store = fleets.invalidated(record=original(), corroboration=PUNCHED)
+    assert planned(fleets.nodes(*states), store)[2].splitlines()[2:] == snapshot
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
@@ -64,29 +70,29 @@ def test_the_originals_unfinished_run_is_neither_finished_nor_undone_on_the_copy
     assert plan["refused"] and fleets.codes(plan["services"]["orders"]) == ["store-copied"]
 
 
-def test_a_copy_in_another_cassandra_cluster_gets_the_statement_for_its_keyspace():
+def test_a_copy_in_another_cassandra_cluster_gets_the_statement_for_its_keyspace(snapshot):
     store = fleets.invalidated(identity=KEYSPACE, record=original(identity={**KEYSPACE, "host_ids": ["b"]}))
-    screen = planned(fleets.nodes(*EMBEDDED), store)[2]
-    assert "the keyspace orders of another cluster" in screen
+    _plan, status, screen = planned(fleets.nodes(*EMBEDDED), store)
+    assert status["first"]["found"] == snapshot
     assert """DELETE FROM atlasdb_timelock."orders" WHERE bound = 'orders._timestamp';""" in screen
 
 
 @pytest.mark.parametrize("more", [{}, OWN_NAMES])
-def test_a_copy_of_a_rehearsed_store_is_not_rehearsed_and_may_be_migrated(more):
+def test_a_copy_of_a_rehearsed_store_is_not_rehearsed_and_may_be_migrated(more, snapshot):
     timings = {"at": "2026-01-01T00:00:00Z", "run_id": "theirs", "restart_seconds": 1, "outage_seconds": 1}
     record = original(outcome="rehearsed", rehearsed=timings, namespace=None, servers=[], numbers={}, **more)
     plan, status, screen = planned(fleets.nodes(*EMBEDDED), fleets.store(record=record))
     assert (plan["todo"], plan["rehearsed"], status["alarming"]) == ("migrate", None, False)
-    assert "is a copy from" in screen and "rehearsed" not in screen and "shop-1" not in screen
+    assert plan["notes"] == snapshot and status["last_run"] == "none" and "shop-1" not in screen
 
 
 @pytest.mark.parametrize(
     "store", [fleets.invalidated(corroboration=PUNCHED), fleets.invalidated(), fleets.store(guarded=True)]
 )
-def test_a_copy_without_the_record_blames_neither_timelock_nor_a_person(store):
-    screen = planned(fleets.nodes(*("leader down",) * 3), store)[2]
-    assert "has no record of a run that did that" in screen and "'The store is a copy'" in screen
-    assert "lost" not in screen and "Somebody" not in screen
+def test_a_copy_without_the_record_blames_neither_timelock_nor_a_person(store, snapshot):
+    plan, _status, screen = planned(fleets.nodes(*("leader down",) * 3), store)
+    assert "'The store is a copy'" in screen
+    assert [one["msg"] for one in plan["refusals"] if one["code"] != "node-unhealthy-before"] == snapshot
 
 
 @pytest.mark.parametrize("state", ["leader", "leader down"])
@@ -95,10 +101,10 @@ def test_no_advice_to_repair_a_store_without_record_and_punches_comes_before_the
     assert -1 < screen.find("'The store is a copy'") < screen.find("repair"), screen
 
 
-def test_a_service_that_has_moved_to_another_cluster_and_to_new_nodes_stays_migrated():
+def test_a_service_that_has_moved_to_another_cluster_and_to_new_nodes_stays_migrated(snapshot):
     store = fleets.invalidated(record=original(service="orders", namespace="orders"))
-    _plan, status, screen = planned(fleets.nodes(*ON_TIMELOCK), store, fleets.LISTED)
-    assert (status["state"], status["codes"]) == ("migrated", []) and "was restored or moved" in screen
+    plan, status, _screen = planned(fleets.nodes(*ON_TIMELOCK), store, fleets.LISTED)
+    assert (status["state"], status["codes"]) == ("migrated", []) and plan["notes"] == snapshot
 
 
 @pytest.mark.parametrize("obeyed", [{"run_id": "theirs", "epoch": 3}, {"run_id": "later", "epoch": 4}])
@@ -135,19 +141,20 @@ def test_a_renamed_node_with_a_wrong_namespace_makes_no_copy():
     assert "config-other-timelock" in planned(fleets.nodes(*ON_TIMELOCK), store)[1]["codes"]
 
 
-def test_a_failover_makes_no_copy():
+def test_a_failover_makes_no_copy(snapshot):
     record = original(namespace="orders", identity={**fleets.IDENTITY, "timeline": 2}, **OWN_NAMES)
-    assert "copy" not in planned(fleets.nodes(*ON_TIMELOCK), fleets.invalidated(record=record), fleets.LISTED)[2]
+    plan, status, _screen = planned(fleets.nodes(*ON_TIMELOCK), fleets.invalidated(record=record), fleets.LISTED)
+    assert "store-copied" not in status["codes"] and plan["notes"] == snapshot
 
 
 def test_the_operator_can_say_that_the_record_is_the_services_own_but_must_adopt_its_namespace():
     store = fleets.invalidated(record=original(namespace="orders", **OWN_NAMES))
     plan, _status, screen = planned(fleets.nodes(*EMBEDDED), store, fleets.LISTED, accept_identity="all was rebuilt")
-    assert fleets.codes(plan) == ["timelock-namespace-used"] and "set timelock_adopt_namespace" in screen
+    assert fleets.codes(plan) == ["timelock-namespace-used"] and "timelock_adopt_namespace" in screen
 
     adopting = [{**node, "adopt_namespace": True} for node in fleets.nodes(*EMBEDDED)]
-    plan, _status, screen = planned(adopting, store, fleets.LISTED, accept_identity="all was rebuilt")
-    assert plan["todo"] == "migrate" and "accepted unproven (all was rebuilt)" in screen
+    plan, _status, _screen = planned(adopting, store, fleets.LISTED, accept_identity="all was rebuilt")
+    assert plan["todo"] == "migrate" and any("all was rebuilt" in note for note in fleets.notes(plan, "accepted"))
 
 
 def test_a_copy_is_not_renamed_to_a_former_namespace_of_its_original():

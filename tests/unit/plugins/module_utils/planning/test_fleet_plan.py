@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.inventory import shared_nodes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
@@ -248,7 +250,9 @@ def test_before_that_it_does_so_only_where_its_operator_confirms_the_node(mode, 
     store["sessions"] = store["sessions"][:2] if mode == "leader" else []
     planned = plan(made, store, **told)
     assert codes(planned) == refused
-    notes = [note for note in planned["services"]["orders"]["notes"] if "orders-3 leaves the record" in note]
+    notes = [
+        note for note in planned["services"]["orders"]["notes"] if "orders-3" in note and "NOT checked" not in note
+    ]
     assert len(notes) == (0 if refused else 1)
     newcomer = {**store, "record": fleets.record(nodes=["orders-1", "orders-3"])}
     assert codes(plan(made, newcomer, **told)) == refused
@@ -258,7 +262,7 @@ def test_a_run_goes_on_with_another_store_where_its_operator_says_why():
     record = fleets.record(identity={**fleets.IDENTITY, "timeline": 2})
     planned = plan(found=fleets.store(record=record), accept_identity="a failover, replicated at once")
     assert codes(planned) == []
-    assert planned["services"]["orders"]["notes"][0].startswith("accepted unproven (a failover, replicated at once)")
+    assert "a failover, replicated at once" in fleets.notes(planned["services"]["orders"], "accepted")[0]
     record["numbers"]["bound"] = "2000001"
     planned = plan(found=fleets.store(record=record), accept_identity="a failover, replicated at once")
     assert codes(planned) == ["bound-below-record"]
@@ -272,7 +276,7 @@ def obeying(epoch: int, mode: str = "leader", running: bool = True) -> list:
 @pytest.mark.parametrize("record", [None, fleets.finished()])
 def test_a_store_that_lacks_a_run_which_its_nodes_have_obeyed_is_refused_until_somebody_says_why(record):
     planned = plan(obeying(4), fleets.store(record=record))
-    assert codes(planned) == ["kvs-identity"] and "epoch 4" in planned["reasons"][0]
+    assert codes(planned) == ["kvs-identity"] and re.search(r" 4\b", planned["reasons"][0])
     accepted = plan(obeying(4), fleets.store(record=record), accept_identity="the schema was dropped by hand")
     assert codes(accepted) == []
     assert "the schema was dropped by hand" in accepted["services"]["orders"]["notes"][0]
@@ -307,18 +311,18 @@ def test_a_held_node_that_comes_back_after_its_run_has_ended_gets_what_the_other
 
 
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
-def test_nor_does_a_way_back_or_a_rename_take_it_along(direction):
+def test_nor_does_a_way_back_or_a_rename_take_it_along(direction, snapshot):
     nodes = fleets.of_modes("timelock", "timelock", "held")
     store = fleets.invalidated(record=fleets.finished(outcome="migrated"))
     planned = plan(nodes, store, fleets.LISTED, direction=direction, rename_to="shop")
-    assert any("which finished without this node" in reason for reason in planned["reasons"])
+    assert [reason for reason in planned["reasons"] if "orders-3" in reason] == snapshot
     assert codes(plan(nodes, store, fleets.LISTED)) == []
 
 
-def test_a_service_on_timelock_whose_record_is_gone_needs_nothing():
+def test_a_service_on_timelock_whose_record_is_gone_needs_nothing(snapshot):
     planned = plan(obeying(4, "timelock"), fleets.invalidated(record=None), fleets.LISTED)
     assert (planned["services"]["orders"]["todo"], codes(planned)) == ("nothing", [])
-    assert any("a run with epoch 4" in note for note in planned["services"]["orders"]["notes"])
+    assert planned["services"]["orders"]["notes"] == snapshot
 
 
 def test_a_store_that_is_not_the_one_that_the_nodes_use_is_refused_for_all_that_it_shows():
@@ -349,14 +353,14 @@ def test_a_node_that_an_unfinished_run_put_back_and_that_did_not_start_again_is_
 
 
 @pytest.mark.parametrize("direction", ["migrate", "reverse"])
-def test_nodes_on_timelock_with_a_namespace_that_is_not_on_record_alarm_and_nothing_is_done(direction):
+def test_nodes_on_timelock_with_a_namespace_that_is_not_on_record_alarm_and_nothing_is_done(direction, snapshot):
     nodes = fleets.three("timelock", config={"namespace": "shop"})
     ended = fleets.invalidated(record=fleets.finished())
     planned = plan(nodes, ended, {"refusals": [], "namespaces": ["orders", "shop"]}, direction=direction)
     assert codes(planned) == ["config-other-timelock"]
     now = fleet_status(planned)
     assert now["alarming"] == ["orders"] and now["services"]["orders"]["agree"] == "no"
-    assert now["services"]["orders"]["first"]["do"].startswith("Stop it now")
+    assert now["services"]["orders"]["first"]["do"] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -417,12 +421,12 @@ def test_a_service_is_not_moved_without_a_node_that_the_inventory_gives_to_anoth
     nodes = [fleets.node(1), fleets.node(2, "users", named=shared), fleets.node(3, "billing")]
     whole = plan(nodes, {"orders": fleets.store(), "users": fleets.store()}, playing=["users-2"])
     assert "inventory-vars-disagree" not in codes(whole, "users")
-    assert any("to group users. Ansible uses users." in note for note in whole["services"]["users"]["notes"])
+    assert any("group orders" in note and "group users" in note for note in whole["services"]["users"]["notes"])
     nodes[0]["look"]["config"]["shared"]["leader_count"] = 2
     for playing in (["orders-1"], ["users-2"]):
         planned = plan(nodes, {"orders": fleets.store(), "users": fleets.store()}, playing=playing)
         (refusals,) = (service["refusals"] for service in planned["services"].values())
-        assert "is orders according to group orders, and users according to group users" in refusals[0]["found"]
+        assert re.search("orders .*group orders.* users .*group users", refusals[0]["found"])
     assert "inventory-vars-disagree" not in codes(plan(nodes, {"orders": None}, playing=["billing-3"]), "billing")
 
 
@@ -750,7 +754,7 @@ def test_a_leader_block_that_names_more_nodes_than_the_inventory_is_refused_unle
     assert fleets.codes(refused) == ["inventory-node-missing"]
     accepted = fleets.orders(fleets.telling(nodes, {"accept_unproven": "orders-3 is gone for good"}))
     assert accepted["todo"] == "migrate"
-    assert accepted["notes"][0].startswith("accepted unproven (orders-3 is gone for good)")
+    assert "orders-3 is gone for good" in fleets.notes(accepted, "accepted")[0]
 
 
 def test_sessions_of_none_of_the_nodes_are_a_note_with_where_they_come_from_and_since_when():
@@ -760,7 +764,7 @@ def test_sessions_of_none_of_the_nodes_are_a_note_with_where_they_come_from_and_
     store["sessions"] += [stranger, opened_since_the_look]
     service = fleets.orders(found=store)
     assert (service["todo"], len(service["notes"])) == ("migrate", 1)
-    assert "10.0.0.9 port 4711 since T" in service["notes"][0] and "5001" not in service["notes"][0]
+    assert re.search(r"10\.0\.0\.9 .*4711 .*\bT\b", service["notes"][0]) and "5001" not in service["notes"][0]
 
 
 @pytest.mark.parametrize("reason", ["", "a hook installs it"])

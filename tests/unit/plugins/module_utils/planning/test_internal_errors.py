@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import copy
+import re
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import fleet, internal_errors
@@ -64,4 +65,4 @@ def test_the_refusal_says_where_the_error_is_and_quotes_nothing(monkeypatch):
     plan = fleet.plan_fleet(*two_services(), fleets.TIMELOCK, fleets.settings(playing=PLAYING))
     assert plan["refused"] and "hunter22" not in str(plan)
     assert fleet_status(plan)["alarming"] == ["internal-error"]
-    assert "users has failed with ValueError in test_internal_errors.py:" in plan["reasons"][-1]
+    assert re.search("users .*ValueError .*test_internal_errors.py:", plan["reasons"][-1])

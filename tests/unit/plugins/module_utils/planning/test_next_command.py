@@ -391,18 +391,18 @@ def ending(way_out, planned):
 
 
 @pytest.mark.parametrize("store", [ACTIVE, INVALIDATED])
-def test_an_abort_that_is_refused_is_not_told_to_finish_the_run(store):
+def test_an_abort_that_is_refused_is_not_told_to_finish_the_run(store, snapshot):
     planned = plan(HELD, store, {}, way_out="abort", holder_gone=lambda holder: False)
     screen = ending("abort", planned)["last_screen"]
     typed, option = [line.strip() for line in screen if line.startswith("    ")], " -e timelock_take_over_run=earlier"
     assert (codes(planned), typed) == (["operator-locked"], [one + option for one in (ABORT, RESUME)])
-    assert sum(line.endswith("has died, type:") for line in screen) == 2 and "is fixed" not in str(screen), screen
+    assert screen == snapshot
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
 def test_a_service_that_is_left_alone_with_a_sick_node_is_not_told_to_migrate(way_out):
     planned = plan((*EMBEDDED[1:], "leader sick"), ACTIVE, None, fleets.TIMELOCK, way_out=way_out)
-    assert ending(way_out, planned)["lines"][-1].endswith("type: status.yml")
+    assert ending(way_out, planned)["lines"][-1].endswith(" status.yml")
 
 
 def test_resume_names_the_list_that_a_run_has_begun_to_bring_if_the_inventory_has_another():

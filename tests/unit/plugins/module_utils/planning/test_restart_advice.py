@@ -27,14 +27,12 @@ def advice_of(code: str, store: dict, **asked) -> str:
     return next(refusal["do"] for refusal in refusals if refusal["code"] == code)
 
 
-@pytest.mark.parametrize("code", ["config-invalid", "fence-shared", "probe-blind"])
-@pytest.mark.parametrize(
-    ("record", "reason"), [(FALLEN, "9000000 may have been issued"), (MOVED, "No node is seen to have used it since")]
-)
-def test_advice_to_restart_a_node_on_a_restored_store_begins_with_the_gates_refusal(code, record, reason):
-    advice = advice_of(code, fleets.store(record=record))
-    assert advice.startswith("Restart no node yet.") and reason in advice
-    assert advice.endswith(f"After that: {MOVE_OPTION_ADVICE}")
+@pytest.mark.parametrize("record", [FALLEN, MOVED], ids=["fallen", "moved"])
+def test_advice_to_restart_a_node_on_a_restored_store_begins_with_the_gates_refusal(record, snapshot):
+    store = fleets.store(record=record)
+    (advice,) = {advice_of(code, store) for code in ("config-invalid", "fence-shared", "probe-blind")}
+    assert advice.endswith(MOVE_OPTION_ADVICE)
+    assert advice.removesuffix(MOVE_OPTION_ADVICE) == snapshot
 
 
 @pytest.mark.parametrize("store", [fleets.store(), fleets.store(record=fleets.finished(**RECORD)), fleets.NO_STORE])
@@ -46,22 +44,22 @@ def test_the_operators_reason_for_a_move_lets_the_advice_stand():
     assert advice_of("config-invalid", fleets.store(record=MOVED), accept_identity="moved") == MOVE_OPTION_ADVICE
 
 
-@pytest.mark.parametrize(("record", "is_warned"), [(FALLEN, True), (None, False)])
-def test_a_note_on_a_missing_port_waits_for_the_gate(record, is_warned):
+@pytest.mark.parametrize("record", [FALLEN, None])
+def test_a_note_on_a_missing_port_waits_for_the_gate(record, snapshot):
     nodes = fleets.three("leader")
     nodes[0]["look"]["ports"] = [8080, 8081]
     plan = fleets.orders(nodes, fleets.store(record=record))
     (advice,) = [text for text in (*plan["notes"], *(one["msg"] for one in plan["refusals"])) if "8081" in text]
-    assert ("restart no node yet" in advice.lower()) == is_warned
+    assert advice == snapshot
 
 
-@pytest.mark.parametrize(("record", "is_warned"), [(MOVED, True), (None, False)])
-def test_a_note_on_deleted_code_waits_for_the_gate(record, is_warned):
+@pytest.mark.parametrize("record", [MOVED, None])
+def test_a_note_on_deleted_code_waits_for_the_gate(record, snapshot):
     nodes = fleets.three(probe={"start_obstacles": [DELETED_CODE]})
     trial = {"login": "orders", "login_tried": None, "shows_password": True, "findings": []}
     nodes[0]["look"]["start_trials"] = {"present": trial, "planned": trial}
     (note,) = [note for note in fleets.orders(nodes, fleets.store(record=record))["notes"] if "deleted code" in note]
-    assert note.startswith("restart no node yet") == is_warned
+    assert note == snapshot
 
 
 @pytest.mark.parametrize(("record", "is_warned"), [(FALLEN, True), (MOVED, True), (None, False)])

@@ -86,7 +86,7 @@ def test_one_that_hangs_is_not_stopped_while_the_other_serves():
         ("Forbidden.", [], "", [("proof-missing", "pods/exec")]),
         ("Forbidden.", [], "I have compared both files", []),
         (None, ["password"], "", [("config-invalid", "atlasdb_kvs_overrides")]),
-        (None, ["namespace"], "I have compared both files", [("config-invalid", "into the template")]),
+        (None, ["namespace"], "I have compared both files", [("config-invalid", "atlasdb_kubernetes_templates")]),
     ],
 )
 def test_a_template_needs_a_pod_that_bears_it_out(why_unread, differences, accepted, found):
@@ -96,15 +96,14 @@ def test_a_template_needs_a_pod_that_bears_it_out(why_unread, differences, accep
     assert all(one["code"] == code and said in one["do"] for one, (code, said) in zip(refusals, found, strict=True))
 
 
-def test_the_status_names_the_side_of_each_pod_and_the_command_stops_none():
+def test_the_status_names_the_side_of_each_pod_and_the_command_stops_none(snapshot):
     nodes = [workload(1, replaced=REPLACED, can_surge=True), workload(2, replaced={**REPLACED, "serving": 0})]
     found = plan(nodes, ENDED)
     service, said = found["services"]["orders"], "\n".join(fleet_status(found)["lines"])
     assert (codes(service), service["nodes_to_stop"], service["in_place"]) == ([], [], ["orders-1", "orders-2"])
-    assert "on TimeLock (started before the file changed): pod/a. Pods with the old file" in said
-    assert "costs no outage. To do that, type:\n  migrate.yml --limit" in said
-    assert "node-on-old-service" not in said
-    assert "deletes only the pods" in said and "Recreate" not in said and found["rehearsal_lines"] == []
+    assert "migrate.yml --limit" in said and found["rehearsal_lines"] == []
+    assert "node-on-old-service" not in said and "Recreate" not in said
+    assert said.splitlines()[2:] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -125,12 +124,11 @@ def test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock(repl
     assert (service["nodes_to_stop"], [one["code"] for one in service["drifted"]]) == (["orders-1"], alarms)
 
 
-def test_the_file_from_before_a_rename_gets_a_command_that_spares_the_right_pods():
+def test_the_file_from_before_a_rename_gets_a_command_that_spares_the_right_pods(snapshot):
     found = plan([workload(1, "timelock", is_shared=False, replaced=REPLACED)],
                  {**ENDED, "namespace": "shop", "renamed_from": "orders"})  # fmt: skip
     said = "\n".join(fleet_status(found)["lines"])
-    assert "on the namespace shop (started before the file changed): pod/a." in said
-    assert "type: kubectl mend" in said and "Stop it now" not in said
+    assert "kubectl mend" in said and said.splitlines()[2:] == snapshot
 
 
 def test_a_rollback_without_a_leader_block_does_not_count_on_one_of_a_file_to_stay_held():
@@ -158,14 +156,14 @@ def test_a_dry_run_of_the_stop_refuses_no_run_that_stops_nothing(serving, is_of_
     assert codes(planned([node], ENDED)) == found
 
 
-@pytest.mark.parametrize(("how", "is_spared"), [("reversed", True), ("switched", False)])
-def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(how, is_spared):
+@pytest.mark.parametrize("how", ["reversed", "switched"])
+def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(how, snapshot):
     node = workload(1, "timelock", is_shared=False, replaced=REPLACED)
     node["look"]["probe"]["switched"]["how"] = how
     node["look"]["probe"]["process"].update(older_than_file=True, sockets=[])
     store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ENDED))
     found = fleets.plan([node], store, fleets.TIMELOCK, playing=["orders-1"])
-    assert ("Embedded (started before the file changed): pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared
+    assert [line for line in fleet_status(found)["lines"] if "pod/a" in line] == snapshot
 
 
 @pytest.mark.parametrize(("bound_on_record", "is_offered"), [("1000010", True), ("9000000", False)])
@@ -177,10 +175,10 @@ def test_pods_are_replaced_by_embedded_ones_only_if_the_store_is_no_older_than_i
     store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ended))
     store["sessions"] = store["sessions"][:1]
     said = "\n".join(fleet_status(fleets.plan([node], store, fleets.TIMELOCK, playing=["orders-1"]))["lines"])
-    assert ("type: kubectl mend" in said) is is_offered, said
+    assert ("kubectl mend" in said) is is_offered, said
 
 
-def test_the_status_gives_no_timestamp_source_to_a_pod_that_may_have_either_file():
+def test_the_status_gives_no_timestamp_source_to_a_pod_that_may_have_either_file(snapshot):
     replaced = {**REPLACED, "earlier": [], "later": ["pod/b"], "unknown": ["pod/b"]}
     said = "\n".join(fleet_status(plan([workload(1, is_shared=False, replaced=replaced)], ENDED))["lines"])
-    assert "unknown timestamp source" in said and "no timestamps" not in said and "costs no outage" in said
+    assert said.splitlines()[2:] == snapshot

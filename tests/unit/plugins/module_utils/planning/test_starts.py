@@ -19,27 +19,28 @@ IN_DOUBT = NodeStartFacts(fault="It is lost.", is_in_doubt=True)
 
 
 @pytest.mark.parametrize(
-    ("nodes", "one_first", "quorum", "now", "why_the_last_waits"),
+    ("nodes", "one_first", "quorum", "now"),
     [
-        ((HELD, HELD, HELD), True, 1, "a", "a starts first"),
-        ((HELD, HELD, FULL), False, 2, "ab", "disk is full"),
-        ((SERVES, HELD, HELD), True, 1, "bc", None),
-        ((FULL, HELD, HELD), True, 1, "b", "b starts first"),
-        ((FULL, FULL, HANGS, HELD, HELD), True, 1, "d", "d starts first"),
-        ((HANGS, HANGS, HELD), True, 1, "", "in the same way"),
-        ((HANGS, DIES, HELD, HELD), True, 1, "cd", None),
-        ((SERVES, HANGS, HANGS, HELD), True, 1, "d", None),
-        ((IN_DOUBT, HELD, HELD), False, 1, "", "a may take timestamps from another source"),
-        ((IN_DOUBT, SERVES, HELD), False, 1, "", "a may take timestamps"),
-        ((FULL, HELD), False, 2, "", "needs 2 nodes"),
-        ((HELD,), False, 2, "a", None),  # a workload, whose pods elect the leader
+        ((HELD, HELD, HELD), True, 1, "a"),
+        ((HELD, HELD, FULL), False, 2, "ab"),
+        ((SERVES, HELD, HELD), True, 1, "bc"),
+        ((FULL, HELD, HELD), True, 1, "b"),
+        ((FULL, FULL, HANGS, HELD, HELD), True, 1, "d"),
+        ((HANGS, HANGS, HELD), True, 1, ""),
+        ((HANGS, DIES, HELD, HELD), True, 1, "cd"),
+        ((SERVES, HANGS, HANGS, HELD), True, 1, "d"),
+        ((IN_DOUBT, HELD, HELD), False, 1, ""),
+        ((IN_DOUBT, SERVES, HELD), False, 1, ""),
+        ((FULL, HELD), False, 2, ""),
+        ((HELD,), False, 2, "a"),  # a workload, whose pods elect the leader
     ],
 )
-def test_a_node_waits_only_for_a_reason_that_is_named(nodes, one_first, quorum, now, why_the_last_waits):
+def test_a_node_waits_only_for_a_reason_that_is_named(nodes, one_first, quorum, now, snapshot):
     names = "abcde"[: len(nodes)]
     starts = decide_nodes_to_start(dict(zip(names, nodes, strict=True)), one_first, quorum)
     assert starts.now == list(now)
-    assert why_the_last_waits in starts.waiting[names[-1]] if why_the_last_waits else names[-1] in starts.now
+    assert (names[-1] in starts.now) != (names[-1] in starts.waiting)
+    assert starts.waiting.get(names[-1]) == snapshot
 
 
 _NODES = st.dictionaries(st.text("abc{}"), st.sampled_from([HELD, SERVES, FULL, HANGS, DIES, IN_DOUBT]), min_size=1)

@@ -178,7 +178,6 @@ OPEN, RENAMED = noted(ORDERS, ORDERS, ORDERS, open=ORDERS), {**MIGRATED, **RENAM
 
 
 @pytest.mark.parametrize("place", range(3))
-@pytest.mark.parametrize("fault", [lose_trust_store, turn_read_only])
 @pytest.mark.parametrize(
     ("odd", "oddity", "others", "record", "asked"),
     [
@@ -192,13 +191,15 @@ OPEN, RENAMED = noted(ORDERS, ORDERS, ORDERS, open=ORDERS), {**MIGRATED, **RENAM
         ("held", obey_a_later_run, "held", noted(HELD, HELD, HELD), None),
     ],
 )
-def test_a_fault_of_a_node_hides_nothing_that_its_files_show(odd, oddity, others, record, asked, fault, place):
+def test_a_fault_of_a_node_hides_nothing_that_its_files_show(odd, oddity, others, record, asked, place):
     def codes(*changes):
         states = [odd if number == place else others for number in range(3)]
         planned = plan(states, INVALIDATED, record, asked, lambda looks: [one(looks[place]) for one in changes if one])
         return {one["code"] for one in planned["refusals"]}
 
-    assert set() < codes(oddity) <= codes(oddity, fault)
+    shown = codes(oddity)
+    for fault in (lose_trust_store, turn_read_only):
+        assert set() < shown <= codes(oddity, fault), fault.__name__
 
 
 @pytest.mark.parametrize("is_back", [True, False])
@@ -311,11 +312,11 @@ def test_a_rename_is_renamed_back_though_the_only_node_that_had_the_new_namespac
     assert (back["todo"], back["renamed_from"], back["namespace"]) == ("rename", "shop", "orders"), back["refusals"]
 
 
-def test_abort_finishes_a_rename_if_neither_record_nor_nodes_show_how_far_it_has_come():
+def test_abort_finishes_a_rename_if_neither_record_nor_nodes_show_how_far_it_has_come(snapshot):
     asked = {"way_out": "abort", "told": {"confirmed_down": NAMES[2:]}, "fresh": {"orders": 2_000_900, "shop": 3}}
     planned = plan_two("held timelock", {**RENAMING, "numbers": MIGRATED["numbers"]}, **asked)
     assert (planned["todo"], planned["renamed_from"], planned["namespace"]) == ("rename", "orders", "shop")
-    assert "how far its rename" in " ".join(planned["notes"])
+    assert planned["notes"] == snapshot
 
 
 def test_a_resume_keeps_a_dropped_node_on_record_so_that_an_abort_stays_refused():

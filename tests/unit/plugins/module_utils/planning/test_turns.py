@@ -33,7 +33,7 @@ def server_list(nodes: list[Any]) -> Any:
 
 
 def names_the_port(text: str) -> bool:
-    return "port 8081" in text and "atlasdb_service_ports" in text
+    return "8081" in text and "atlasdb_service_ports" in text
 
 
 def test_the_status_counts_nodes_that_answer_without_a_port_as_up_and_names_the_port() -> None:

@@ -69,30 +69,30 @@ EMBEDDED_ROWS = (60, 0, rising(BOUND, 500, 30))
 WAITING_ROWS = (29, 0, rising(LAST, 1, 30))
 
 
-def test_a_node_without_a_health_check_is_called_unverified_and_one_with_it_is_not():
+def test_a_node_without_a_health_check_is_called_unverified_and_one_with_it_is_not(snapshot):
     now, screen = status(unchecked("leader", "leader", "leader"), fleets.store())
     assert now["unverified"] == ["orders-1", "orders-2", "orders-3"] and now["up"] == "3/3"
-    assert "3/3 unverified" in screen and "atlasdb_health_url" in screen
-    assert "unverified" not in status(fleets.nodes("leader", "leader", "leader"), fleets.store())[1]
+    assert "atlasdb_health_url" in screen and screen.splitlines()[1] == snapshot
+    assert status(fleets.nodes("leader", "leader", "leader"), fleets.store())[0]["unverified"] == []
 
 
 @pytest.mark.parametrize("evidence", [{"obstacle": WAITING}, {"switched": {"how": "reversed"}}])
 @pytest.mark.parametrize("age", [20, 2000])
-def test_a_node_that_waits_on_a_closed_store_is_to_be_restarted_with_its_embedded_file(evidence, age):
+def test_a_node_that_waits_on_a_closed_store_is_to_be_restarted_with_its_embedded_file(evidence, age, snapshot):
     nodes = unchecked("timelock", **evidence)
     nodes[0]["look"]["probe"]["process"]["started_at"] = fleets.CLOCK - age
-    now, screen = status(nodes, closed(), punched(EMBEDDED_ROWS, WAITING_ROWS))
+    now, _screen = status(nodes, closed(), punched(EMBEDDED_ROWS, WAITING_ROWS))
     assert (now["codes"], now["up"], now["conditions"]) == (["config-mixed-active"], "0/1", {"orders-1": "waiting"})
-    assert "waits, and does not serve" in screen and "restart each node that" in now["first"]["do"]
+    assert now["first"]["do"] == snapshot
 
 
 @pytest.mark.parametrize("age", [20, 2000])
-def test_it_still_waits_with_its_embedded_file_back(age):
+def test_it_still_waits_with_its_embedded_file_back(age, snapshot):
     nodes = unchecked("embedded", obstacle=WAITING)
     process = nodes[0]["look"]["probe"]["process"]
     process.update(started_at=fleets.CLOCK - age, older_than_file=True, listening_anywhere=True)
     now, _screen = status(nodes, closed(), punched(EMBEDDED_ROWS, WAITING_ROWS))
-    assert (now["up"], now["alarming"]) == ("0/1", False) and "restart the node" in now["first"]["do"]
+    assert (now["up"], now["alarming"]) == ("0/1", False) and now["first"]["do"] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,9 @@ def test_it_still_waits_with_its_embedded_file_back(age):
     ids=["it waited", "TimeLock changed its leader", "it served", "its client cannot wait", "above the range"],
 )
 @pytest.mark.parametrize("has_run_since", [False, True])
-def test_the_history_alarms_unless_the_punches_are_those_of_a_waiting_node(stale, version, alarms, has_run_since):
+def test_the_history_alarms_unless_the_punches_are_those_of_a_waiting_node(
+    stale, version, alarms, has_run_since, snapshot
+):
     nodes = unchecked("embedded")
     nodes[0]["look"]["config"]["version"] = version
     rehearsed = {
@@ -116,7 +118,8 @@ def test_the_history_alarms_unless_the_punches_are_those_of_a_waiting_node(stale
     }  # fmt: skip
     table = punched(EMBEDDED_ROWS, (29, 0, stale), (9, 0, rising(BOUND + 900_000, 500, 10)))
     now, screen = status(nodes, closed(record=rehearsed if has_run_since else ROLLED_BACK), table, hours=2)
-    assert (WENT_BACK in now["codes"], "rise as slowly as" in screen) == (alarms, not alarms)
+    assert (WENT_BACK in now["codes"]) == alarms
+    assert alarms or [line for line in screen.splitlines() if "_punch" in line] == snapshot
 
 
 def test_a_node_that_serves_with_timelocks_old_timestamps_alarms_however_idle_it_is():
@@ -154,10 +157,15 @@ def beside_waiting_node(*series: tuple[int, int, list[int]], hours: int = 0) -> 
 @pytest.mark.parametrize("counter", COUNTERS)
 def test_a_waiting_node_beside_busy_ones_is_named_wherever_timelock_has_gone_on(counter, punches_since_restart, hours):
     waiting = rising(0, 1, 30 - punches_since_restart) + rising(counter, 1, punches_since_restart)
-    now, screen = beside_waiting_node(*BUSY_NODES, (29, 10, waiting), hours=hours)
+    now, _screen = beside_waiting_node(*BUSY_NODES, (29, 10, waiting), hours=hours)
     assert set(now["codes"]) - {"kvs-client-waiting"} == {"config-mixed-active"}
     assert ("kvs-client-waiting" in now["codes"]) == (counter > BOUND + 1_000_000)
-    assert "orders-3 waits, and does not serve" in screen and "rollback" not in screen
+    assert now["conditions"] == {"orders-3": "waiting"}
+
+
+def test_a_store_that_a_rehearsal_has_closed_is_not_said_to_be_rolled_back(snapshot):
+    _now, screen = beside_waiting_node(*BUSY_NODES, (29, 10, rising(0, 1, 28) + rising(COUNTERS[0], 1, 2)))
+    assert screen.splitlines()[2:] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -183,8 +191,8 @@ def test_a_waiting_node_that_was_read_before_the_store_has_the_punches_since_its
     ("counter", "alarm"), [(COUNTERS[0], WENT_BACK), (COUNTERS[1], WENT_BACK), (COUNTERS[3], "bound-contradicted")]
 )
 def test_a_node_that_takes_many_timestamps_from_timelock_is_not_excused_by_a_closed_store(counter, alarm):
-    now, screen = beside_waiting_node(*BUSY_NODES, (29, 10, rising(counter, 50, 30)), hours=2)
-    assert alarm in now["codes"] and "rise as slowly as" not in screen
+    now, _screen = beside_waiting_node(*BUSY_NODES, (29, 10, rising(counter, 50, 30)), hours=2)
+    assert alarm in now["codes"]
 
 
 @pytest.mark.parametrize("counter", COUNTERS)

@@ -92,37 +92,40 @@ def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_b
     assert (came == REFUSED, clock.now > 15) == (seen, seen)
 
 
-def test_a_step_says_that_it_waits_for_the_store_and_then_for_its_clients_and_for_how_long(clock, monkeypatch):
+def test_a_step_says_that_it_waits_for_the_store_and_then_for_its_clients_and_for_how_long(
+    clock, monkeypatch, snapshot
+):
     announced = []
     monkeypatch.setattr(announced_waits, "_LISTENERS", [announced.append])
     step(clock, [AWAY, AWAY, {}], patience=60, takes=10, reconnect_seconds=15)(timestamp_info)
-    away = "the store, which is unavailable"
-    assert announced == [(away, 50), (away, 39.5), ("the store's clients to connect again", 15), None]
+    *waits, end = announced
+    assert ([wait.seconds for wait in waits], end) == ([50, 39.5, 15], None)
+    assert [wait.subject for wait in waits] == snapshot
 
 
 @pytest.mark.parametrize(
-    ("function", "arguments", "words", "seconds"),
+    ("function", "arguments", "seconds"),
     [
-        (kvs_sessions_info, {"wait": 15}, "the other sessions", 15),
-        (kvs_sessions_info, {"wait": 15, "in_the_way": {"locks": []}}, "locks to end, before any node stops", 15),
-        (timelock_info, {"timeout": 20}, "TimeLock to answer", 20),
-        (timelock_info, {"moved_since": None, "moved_seconds": 300}, "TimeLock to answer", 30),
-        (timelock_info, {"moved_since": {"leader": "a"}, "moved_seconds": 70}, "a node to take timestamps", 100),
-        (timelock_info, {"quiet_since": {"leader": "a"}, "quiet_seconds": 70}, "to stay unused", 100),
-        (timelock_info, {"quiet_since": {"leader": "a"}, "quiet_seconds": 0}, "TimeLock to answer", 30),
-        (timelock_fast_forward, {"timeout": 20}, "TimeLock to pass", 20),
-        (timestamp_restore, {"idle_seconds": 70}, "no client waits to migrate", 140),
+        (kvs_sessions_info, {"wait": 15}, 15),
+        (kvs_sessions_info, {"wait": 15, "in_the_way": {"locks": []}}, 15),
+        (timelock_info, {"timeout": 20}, 20),
+        (timelock_info, {"moved_since": None, "moved_seconds": 300}, 30),
+        (timelock_info, {"moved_since": {"leader": "a"}, "moved_seconds": 70}, 100),
+        (timelock_info, {"quiet_since": {"leader": "a"}, "quiet_seconds": 70}, 100),
+        (timelock_info, {"quiet_since": {"leader": "a"}, "quiet_seconds": 0}, 30),
+        (timelock_fast_forward, {"timeout": 20}, 20),
+        (timestamp_restore, {"idle_seconds": 70}, 140),
     ],
 )
 def test_a_step_says_what_its_present_operation_waits_for_and_for_how_long(
-    monkeypatch, function, arguments, words, seconds
+    monkeypatch, function, arguments, seconds, snapshot
 ):
     announced, meanwhile = [], []
     monkeypatch.setattr(announced_waits, "_LISTENERS", [announced.append])
     task = Answering(lambda *_call: meanwhile.extend(announced) or {})
     function(StepModuleCaller(task, function.__name__), **arguments)
     (wait,) = meanwhile
-    assert words in wait.subject and wait.seconds == seconds
+    assert wait.seconds == seconds and wait.subject == snapshot
     assert announced == [wait, None]
 
 
@@ -152,7 +155,7 @@ def test_the_first_timestamp_is_awaited_for_as_long_as_a_start_may_take(clock, s
 
 
 @pytest.mark.parametrize("before", ["down", "serving"])
-def test_a_rolling_restart_goes_on_without_a_nodes_answer_only_if_the_others_never_gave_one(before):
+def test_a_rolling_restart_goes_on_without_a_nodes_answer_only_if_the_others_never_gave_one(before, snapshot):
     silent = {"state": "serving", "is_unverified": True}
 
     def go_on(first, other):
@@ -160,4 +163,4 @@ def test_a_rolling_restart_goes_on_without_a_nodes_answer_only_if_the_others_nev
         rolling._require_nodes_answering(SimpleNamespace(plan=plan), {"one": {"node": silent}, "two": {"node": other}})
 
     go_on({"state": before, "is_unverified": before == "serving"}, silent)
-    assert "one runs, but does not answer" in refused(go_on, {"state": before}, {"state": "serving"}).found
+    assert refused(go_on, {"state": before}, {"state": "serving"}).found == snapshot

@@ -304,22 +304,22 @@ UNDONE = {"changed": True, "after_start": "The balancer says no."}
 
 
 @pytest.mark.parametrize(
-    ("results", "more", "as_it_was", "values"),
+    ("results", "more", "as_it_was"),
     [
-        ([OK, OK], {}, True, []),
-        ([OK, {"failed": True, "msg": "no"}], {}, False, ["b: no"]),
-        ([OK, STILL_RUNS], {}, False, ["b: Process 7"]),
-        ([OK, {"skipped": True}], {"stops": [OK, {"failed": True, "held": True}]}, False, ["except b"]),
-        ([{"after_start": None}, UNDONE], {}, True, ["atlasdb_after_start_tasks", "b: The balancer"]),
-        ([{"failed": True, "msg": "no"}, UNDONE], {}, False, ["a: no", "b: The balancer"]),
-        ([{"after_start": None}, {}], {}, True, ["atlasdb_after_start_tasks", "b: "]),
+        ([OK, OK], {}, True),
+        ([OK, {"failed": True, "msg": "no"}], {}, False),
+        ([OK, STILL_RUNS], {}, False),
+        ([OK, {"skipped": True}], {"stops": [OK, {"failed": True, "held": True}]}, False),
+        ([{"after_start": None}, UNDONE], {}, True),
+        ([{"failed": True, "msg": "no"}, UNDONE], {}, False),
+        ([{"after_start": None}, {}], {}, True),
     ],
 )
 def test_a_service_counts_as_put_back_only_when_every_node_is_and_a_failed_hook_is_named(
-    results, more, as_it_was, values
+    results, more, as_it_was, snapshot
 ):
     left = check("left", way="back", nodes=["a", "b"], results=results, **more)
-    assert left["as_it_was"] == as_it_was and all(value in left["words"] for value in values)
+    assert left["as_it_was"] == as_it_was and left["words"] == snapshot
 
 
 @pytest.mark.parametrize("way", ["forward", "older", "shut_out", "unknown", "as_left", "half_renamed", "reactivated"])

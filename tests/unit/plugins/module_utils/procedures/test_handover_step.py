@@ -98,10 +98,10 @@ def test_the_effect_that_a_step_names_is_one():
     assert {step.effect for step in TASKS.values()} - {None} <= set(EFFECTS)
 
 
-def test_a_step_can_have_no_effect_that_it_does_not_name(monkeypatch):
+def test_a_step_can_have_no_effect_that_it_does_not_name(monkeypatch, snapshot):
     monkeypatch.setitem(TASKS, "read", StepTask(lambda caller, _given: timestamp_restore(caller)))
     result, asked = take("read", given("read"))
-    assert (result["failed"], asked) == (True, []) and "timestamp_restore is not the effect" in result["msg"]
+    assert (result["failed"], asked) == (True, []) and result["msg"] == snapshot
 
 
 def test_options_that_cannot_be_read_fail_the_step_with_an_unknown_outcome():

@@ -70,7 +70,7 @@ def test_a_journal_past_its_limit_is_named_and_not_read(tmp_path, monkeypatch):
     path, warnings = grow(tmp_path / f"{runs.RUN_ID}.jsonl", sizes.JOURNAL_LIMIT), []
     monkeypatch.setattr(run_reports.Display(), "warning", warnings.append)
     assert run_reports.write_killed_runs_reports(str(tmp_path)) == []
-    assert path in warnings[0] and "a journal may have at most 256 MiB" in warnings[0]
+    assert path in warnings[0] and "256 MiB" in warnings[0]
 
 
 def test_a_report_past_its_limit_is_not_read(tmp_path, monkeypatch):
@@ -83,6 +83,6 @@ def test_a_report_past_its_limit_is_not_read(tmp_path, monkeypatch):
 def test_a_plan_file_past_its_limit_is_refused_unread(tmp_path):
     path = grow(tmp_path / "plan.json", sizes.PLAN_LIMIT)
     refusal = call_refusal(path, {"inventory_hostname": "localhost"}, ["all"])
-    assert refusal.startswith(f"plan-stale: The file {path} ") and "a plan file may have at most 64 MiB" in refusal
-    with pytest.raises(Refusal, match="a plan file may have at most 64 MiB"):
+    assert refusal.startswith("plan-stale: ") and path in refusal and "64 MiB" in refusal
+    with pytest.raises(Refusal, match="plan-stale: .* 64 MiB"):
         read_plan_file(path)

@@ -120,20 +120,20 @@ IN_TURNS = [
 
 
 @pytest.mark.parametrize(
-    ("calls", "state", "said"),
+    ("calls", "state"),
     [
-        ([all_stop(1, 2), start(ONE, 3, 41, step="put_back")], "serving", "outage 40.0 s (expected 7 s)"),
-        ([all_stop(1, 2)], "down", "outage 49 s so far, since 18:05:01 UTC"),
-        ([stop(ONE, 1, 2, step="node_by_node")], "serving", f"told to stop at 18:05:01 UTC: {ONE}"),
-        (IN_TURNS, "serving", "no node down for more than 5 s"),
+        ([all_stop(1, 2), start(ONE, 3, 41, step="put_back")], "serving"),
+        ([all_stop(1, 2)], "down"),
+        ([stop(ONE, 1, 2, step="node_by_node")], "serving"),
+        (IN_TURNS, "serving"),
     ],
 )
-def test_a_run_that_has_failed_says_for_how_long_it_has_kept_the_service_down(calls, state, said):
+def test_a_run_that_has_failed_says_for_how_long_it_has_kept_the_service_down(calls, state, snapshot):
     plan = {**runs.plan(), "expected": {"outage_seconds": {"orders": 7}}}
     read = {"state": state, "read_at": datetime.fromisoformat(runs._time(50)).timestamp()}
     now = {**plan["services"]["orders"], "node_states": dict.fromkeys(runs.NODES, read)}
     told = verdict(plan, {"orders": FAILED}, {"orders": times(*calls)}, False, {"orders": now})
-    assert told["lines"][0].endswith(f", {said}") and said[1:] in told["last_screen"][0]
+    assert [told["lines"][0], told["last_screen"][0]] == snapshot
 
 
 def test_the_warnings_of_a_run_are_its_last_lines():

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from base64 import b64encode
 
 import pytest
@@ -20,12 +21,12 @@ def leave(folder, run_id, changed_by, nodes=("one",), record=None):
     return leave_patches(str(folder), plan, lambda node: {} if node == "workload" else snapshot)
 
 
-def test_one_line_names_the_patches_of_all_hosts_and_another_those_of_workloads(tmp_path):
+def test_one_line_names_the_patches_of_all_hosts_and_another_those_of_workloads(tmp_path, snapshot):
     (tmp_path / "r1.workload.patch").touch()
     hosts, workloads = leave(tmp_path, "r1", "r1", ["workload", *(f"n{number}.example" for number in range(200))])
-    assert hosts.startswith("Configuration management ") and len(list(tmp_path.iterdir())) == 201
-    assert hosts.endswith(f"this patch: {tmp_path}/r1.n0.example.patch")
-    assert workloads.endswith(f"unless the chart gets this patch: {tmp_path}/r1.workload.patch")
+    assert len(list(tmp_path.iterdir())) == 201
+    assert hosts.endswith(f" {tmp_path}/r1.n0.example.patch") and workloads.endswith(f" {tmp_path}/r1.workload.patch")
+    assert [line.replace(str(tmp_path), "DIR") for line in (hosts, workloads)] == snapshot
 
 
 def leave_own(folder, new_files):
@@ -41,21 +42,21 @@ def leave_own(folder, new_files):
 def test_nodes_with_the_same_change_share_one_patch_which_names_them(tmp_path):
     (line,) = leave_own(tmp_path, {"a": "a: 2\n", "b": "a: 3\n", "c": "a: 2\n"})
     a, b, c = sorted(tmp_path.iterdir())
-    assert line.endswith(f"these patches: {a} and 1 more beside it") and c.samefile(a)
-    assert "# Only for a, c: " in a.read_text() and "# Only for b: " in b.read_text()
+    assert re.search(rf"{re.escape(str(a))} \D*1\b", line) and c.samefile(a)
+    assert re.search("(?m)^# .* a, c: ", a.read_text()) and re.search("(?m)^# .* b: ", b.read_text())
 
 
-def test_a_node_that_was_to_change_and_is_unread_at_the_end_is_said_to_lack_its_patch(tmp_path):
+def test_a_node_that_was_to_change_and_is_unread_at_the_end_is_said_to_lack_its_patch(tmp_path, snapshot):
     plan = {"run_id": "r1", "services": {"orders": {"nodes": ["a", "b"], "diffs": {"a": "+x", "b": ""}}}}
     (line,) = leave_patches(str(tmp_path), plan, lambda _node: {"unreachable": True})
-    assert line.startswith("No patch for a:")
+    assert line == snapshot
 
 
-def test_only_the_nodes_whose_patch_could_not_be_written_are_said_to_lack_one(tmp_path):
+def test_only_the_nodes_whose_patch_could_not_be_written_are_said_to_lack_one(tmp_path, snapshot):
     too_long = "b" * 250
     lacking, written = leave_own(tmp_path, {"a": "a: 2\n", too_long: "a: 3\n", "unchanged": "a: 1\n"})
-    assert lacking.startswith(f"No patch was written for {too_long}. Configuration management would bring the old")
-    assert written.endswith(f"this patch: {tmp_path}/r1.a.patch")
+    assert lacking.replace(too_long, "NAME").replace(str(tmp_path), "DIR") == snapshot
+    assert written.endswith(f" {tmp_path}/r1.a.patch")
 
 
 @pytest.mark.parametrize(
@@ -67,14 +68,14 @@ def test_only_the_nodes_whose_patch_could_not_be_written_are_said_to_lack_one(tm
         (REVERSED, "as planned", False, False),
     ],
 )
-def test_a_changed_workload_is_said_to_lack_its_patch(tmp_path, how, digest, sibling_has_patch, is_said):
+def test_a_changed_workload_is_said_to_lack_its_patch(tmp_path, how, digest, sibling_has_patch, is_said, snapshot):
     if sibling_has_patch:
         (tmp_path / "r1.twin.patch").touch()
     service = {"nodes": ["web"], "digests": {"web": "as planned"}, "siblings": {"web": [{}], "twin": [{}]}}
     probe = {"workload": {"name": "deployment/web"}, "switched": {"how": how, "run_id": "r1"}}
     plan = {"run_id": "r1", "services": {"orders": service}}
     lines = leave_patches(str(tmp_path), plan, lambda _node: {"digest": digest, "probe": probe})
-    assert [line.startswith("No patch was written for web. The next deployment") for line in lines] == [True] * is_said
+    assert len(lines) == is_said and lines == snapshot
 
 
 def test_the_next_run_leaves_the_patch_of_a_killed_one_and_a_third_leaves_none(tmp_path):

@@ -32,31 +32,29 @@ def without(*keys):
 
 
 @pytest.mark.parametrize(
-    ("options", "words"),
+    "options",
     [
-        ({"validate_certs": False}, "timelock_validate_certs is off"),
-        ({"servers": ["http://tl-1:8421"]}, "plain http"),
-        ({"plan": {"trust": "off"}}, "validate_certs of its connection"),
-        ({"plan": {"trust": "none"}}, "no certificate is verified"),
-        ({"plan": {"view": {"kind": "nodes", "unseen": []}}}, "any other host"),
-        (
-            {"plan": {"view": {"kind": "hosts", "unseen": ["cassandra-2 was not looked at."]}}},
-            "cassandra-2 was not looked",
-        ),
-        ({"lines": without("health")}, "nodes are healthy. Set atlasdb_health_url"),
-        ({"lines": without("health", "listening")}, "nodes listen. Set atlasdb_service_ports"),
-        ({"lines": [{**line, "corroboration": []} for line in runs.lines()]}, "_punch"),
+        {"validate_certs": False},
+        {"servers": ["http://tl-1:8421"]},
+        {"plan": {"trust": "off"}},
+        {"plan": {"trust": "none"}},
+        {"plan": {"view": {"kind": "nodes", "unseen": []}}},
+        {"plan": {"view": {"kind": "hosts", "unseen": ["cassandra-2 was not looked at."]}}},
+        {"lines": without("health")},
+        {"lines": without("health", "listening")},
+        {"lines": [{**line, "corroboration": []} for line in runs.lines()]},
     ],
 )
-def test_what_a_run_could_not_look_at_is_said(options, words):
-    assert [sentence for sentence in found(**options) if words in sentence] and found() == []
+def test_what_a_run_could_not_look_at_is_said(options, snapshot):
+    assert found(**options) and found() == []
+    assert found(**options) == snapshot
 
 
-@pytest.mark.parametrize(("lacks", "words"), [("listening", []), ("health", ["Give the container a readinessProbe."])])
-def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, words):
+@pytest.mark.parametrize("lacks", ["listening", "health"])
+def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, snapshot):
     pods = {"pids": ["pod/orders-0"]}
     lines = [{**line, "proofs": [{**proof, **pods} for proof in line["proofs"]]} for line in without(lacks)]
-    assert [sentence.partition(". ")[2] for sentence in found(lines)] == words
+    assert "atlasdb_" not in " ".join(found(lines)) and found(lines) == snapshot
 
 
 def test_a_run_that_failed_says_which_steps_it_did_not_reach():
@@ -66,7 +64,7 @@ def test_a_run_that_failed_says_which_steps_it_did_not_reach():
 
 
 @pytest.mark.parametrize("outcome", ["migrated", "reversed", "renamed", "failed"])
-def test_a_service_that_is_not_in_the_journal_is_named_only_if_it_was_touched(outcome):
+def test_a_service_that_is_not_in_the_journal_is_named_only_if_it_was_touched(outcome, snapshot):
     (sentence,) = found(lines=[], outcome=outcome)
-    assert "journal" in sentence
+    assert sentence == snapshot
     assert found(lines=[], outcome="refused") == found(lines=[], already=True) == []

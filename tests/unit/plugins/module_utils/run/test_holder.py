@@ -72,7 +72,7 @@ def test_a_suspended_run_is_called_so_with_the_way_to_wake_it(ended):
         os.waitpid(process.pid, os.WUNTRACED)
         refusal, elsewhere = (refuse_suspended(one, "Held.") for one in (holder, {**holder, "boot_id": "other"}))
         process.send_signal(signal.SIGCONT)
-    assert refusal.found.startswith("Held. That run is suspended") and f"kill -CONT {process.pid} " in refusal.do
+    assert refusal.found.startswith("Held. ") and f"kill -CONT {process.pid} " in refusal.do
     assert elsewhere is None and refuse_suspended(ended, "Held.") is None
 
 

@@ -43,8 +43,7 @@ OF_THE_SERVERS = {"timelock_server_lock", "timelock_server_record"}
 def test_every_module_that_changes_anything_is_an_effect_and_every_look_is_a_module():
     folder = Path(next(iter(module_utils.__path__))).parent / "modules"
     files = {path.stem: path.read_text(encoding="utf-8") for path in folder.glob("[a-z]*.py")}
-    says_so = re.compile(r"description: Nothing (is changed|changes)\b|atlasdb\.timelock\.attributes\.read_only")
-    looking = {name for name, text in files.items() if says_so.search(text)}
+    looking = {name for name, text in files.items() if name.endswith("_info") or "attributes.read_only" in text}
     others = NOT_OF_A_PLAYBOOK | OF_OTHERS | OF_THE_CONTROLLER | OF_THE_SERVERS | WITHOUT_A_RUN
     assert {*files} - looking - others == set(EFFECTS) and set(LOOKS) <= {*files}
 
@@ -93,17 +92,18 @@ def test_a_proof_is_told_with_when_it_was_taken_and_what_it_saw():
         ("timelock", {"fresh_timestamp": 9, "leader": "tl-1"}, {"fresh_timestamp": 9, "leader": "tl-1"}),
         ("plan", {"services": {"orders": {"store": "active", "bound": 5}}}, {"store": "active", "bound": 5}),
         ("timelock", {"failed": True, "code": "timelock-no-leader"}, {"came": "refused", "code": "timelock-no-leader"}),
-        (
-            "sessions",
-            {"sessions": [{"user": "a", "application": "psql", "address": "10.0.0.9"}]},
-            {"sessions": "1 of a (psql) from 10.0.0.9"},
-        ),
     ],
 )
 def test_a_look_is_told_with_what_it_saw(look, result, told):
     line = look_entry(look, WHO, {"changed": False, **result}, 0.12345)
     assert {key: line[key] for key in told} == told
     assert (line["took"], line["look"]) == (0.123, look)
+
+
+def test_a_look_at_the_sessions_is_told_with_who_has_them():
+    sessions = [{"user": "a", "application": "psql", "address": "10.0.0.9"}]
+    line = look_entry("sessions", WHO, {"changed": False, "sessions": sessions}, 0.1)
+    assert re.fullmatch(r"1 .*a \(psql\) .*10\.0\.0\.9", line["sessions"])
 
 
 def test_a_line_holds_nothing_of_a_result_but_what_is_known_to_be_no_secret():

@@ -44,25 +44,25 @@ UNIT = "/etc/systemd/system/timelock.service"
 
 
 @pytest.mark.parametrize(
-    ("nodes", "named"),
+    "nodes",
     [
-        ([{**bare(number), "changed_files": [UNIT]} for number in (1, 2, 3)], f"tl-1 has {UNIT}"),
-        ([serving(1), serving(2), bare(3)], "tl-1, tl-2"),
-        ([serving(1), serving(2), serving(3, paxos="absent")], "/data/paxos is absent"),
-        ([serving(1), serving(2), serving(3, paxos="empty")], "/data/paxos is empty"),
-        ([serving(1), serving(2), serving(3, sqlite="empty")], "/data/sqlite is empty"),
+        [{**bare(number), "changed_files": [UNIT]} for number in (1, 2, 3)],
+        [serving(1), serving(2), bare(3)],
+        [serving(1), serving(2), serving(3, paxos="absent")],
+        [serving(1), serving(2), serving(3, paxos="empty")],
+        [serving(1), serving(2), serving(3, sqlite="empty")],
     ],
 )
-def test_a_server_that_lacks_its_volume_its_disk_or_a_directory_is_not_started(nodes, named):
+def test_a_server_that_lacks_its_volume_its_disk_or_a_directory_is_not_started(nodes, snapshot):
     refusal = refused(founding, nodes, MEMBERS)
-    assert refusal.code == "server-data-lost" and named in refusal.found
+    assert refusal.code == "server-data-lost" and refusal.found == snapshot
 
 
-@pytest.mark.parametrize(("count", "named"), [(4, "tl-4:8421 would be added"), (2, "tl-3:8421 would be removed")])
-def test_added_and_removed_members_are_named(count, named):
+@pytest.mark.parametrize("count", [4, 2])
+def test_added_and_removed_members_are_named(count, snapshot):
     nodes = [serving(1), serving(2), serving(3), bare(4)][:count]
     refusal = refused(founding, nodes, [f"{one['name']}:8421" for one in nodes])
-    assert refusal.code == "server-members-changed" and named in refusal.found
+    assert refusal.code == "server-members-changed" and refusal.found == snapshot
 
 
 FOUNDED = node(1, written=record("founded"))

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which servers get limits on their logs, and what the others are told."""
 
+import re
+
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.filter.fleet import server_configuration
@@ -54,7 +56,7 @@ def test_an_existing_server_keeps_its_file_and_the_printed_setting_gives_it_the_
     assert warn_of_unlimited_logs(["tl-1"], advised) == []
 
 
-def test_the_plan_names_the_servers_whose_logs_are_not_limited():
+def test_the_plan_names_the_servers_whose_logs_are_not_limited(snapshot):
     nodes = [node("tl-1", limits_logs=True), node("tl-2", limits_logs=False), node("tl-3", limits_logs=True)]
     (caution,) = made(nodes)["cautions"]
-    assert "logs are not limited on tl-2:" in caution
+    assert re.findall(r"tl-\d", caution) == ["tl-2"] and caution == snapshot

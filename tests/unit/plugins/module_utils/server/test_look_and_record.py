@@ -125,10 +125,11 @@ def test_a_record_keeps_what_is_known_of_the_last_start():
 
 
 @pytest.mark.parametrize("wanted", [{"cluster": "c2"}, {"state": "founding"}])
-def test_a_run_that_looked_before_another_one_founded_the_cluster_does_not_write_over_it(wanted):
+def test_a_run_that_looked_before_another_one_founded_the_cluster_does_not_write_over_it(wanted, snapshot):
     there = record.renewed(None, {**WANTED, "state": "founded"})
-    with pytest.raises(ValueError, match="Another run"):
+    with pytest.raises(ValueError) as raised:
         record.renewed(there, {**WANTED, "state": "founded", **wanted})
+    assert str(raised.value) == snapshot
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"state": "serving"}'])
@@ -156,17 +157,15 @@ def test_a_server_keeps_its_java_when_another_becomes_the_default(tmp_path, monk
     assert [seen(tmp_path, [unit], java_home=named)["java"]["home"] for named in (None, new)] == [old, new]
 
 
-@pytest.mark.parametrize(
-    ("release", "why"), [(1.8, "its classes need Java 11 or later"), (17, None), (25, "Unrecognized VM option")]
-)
-def test_a_java_is_tried_with_the_options_and_classes_of_the_package(tmp_path, release, why):
+@pytest.mark.parametrize("release", [1.8, 17, 25])
+def test_a_java_is_tried_with_the_options_and_classes_of_the_package(tmp_path, release, snapshot):
     install_java(tmp_path / "java", release)
     for folder in ("bin", "lib"):
         (tmp_path / "service" / folder).mkdir(parents=True)
     (tmp_path / "service/bin/launcher-static.yml").write_text("jvmOpts:\n- '-XX:-UseBiasedLocking'\n")
     with zipfile.ZipFile(tmp_path / "service/lib/timelock-server-0.905.0.jar", "w") as jar:
         jar.writestr("com/Main.class", bytes.fromhex("cafebabe00000037"))
-    assert seen(tmp_path, package=str(tmp_path), jvm_options=[])["java_unfit"] == why
+    assert seen(tmp_path, package=str(tmp_path), jvm_options=[])["java_unfit"] == snapshot
 
 
 @pytest.mark.parametrize(("version", "is_safe"), [("0.905.0", True), ("0.906.0", True), ("0.1175.0", False)])

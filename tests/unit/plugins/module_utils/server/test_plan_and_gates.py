@@ -99,7 +99,7 @@ def test_the_highest_timestamp_on_record_is_compared_as_a_number():
 def test_an_upgrade_is_told():
     found = made([node(name, version="0.1000.0") for name in NAMES])
     assert set(found["changes"].values()) == {"upgrade"}
-    assert "0.1000.0 to 0.1175.0" in found["lines"][0]
+    assert re.search("0.1000.0 .*0.1175.0", found["lines"][0])
 
 
 def test_a_version_that_the_link_names_counts_as_having_written_the_data():
@@ -230,7 +230,7 @@ def test_a_package_is_the_one_that_was_named():
 def test_the_plan_warns_of_the_admin_ports_that_are_left_open():
     admin = {"address": "0.0.0.0", "is_left_open": True, "problem": None}
     (caution,) = made([node("tl-1"), node("tl-2", admin=admin), node("tl-3")])["cautions"]
-    assert "tl-2 (0.0.0.0)" in caution and "timelock_server_admin_address to 127.0.0.1" in caution
+    assert "tl-2 (0.0.0.0)" in caution and re.search("timelock_server_admin_address .*127.0.0.1", caution)
     assert made([node(name) for name in NAMES])["cautions"] == []
 
 
@@ -242,10 +242,10 @@ def test_a_wait_of_the_role_that_ends_names_the_role_s_timeout(do, concerns):
     assert "timelock_server_start_timeout" in refusal.do and "timelock_timeout" not in refusal.do
 
 
-def test_an_unfinished_bootstrap_is_told_with_what_each_server_has():
+def test_an_unfinished_bootstrap_is_told_with_what_each_server_has(snapshot):
     done = node("tl-1", configured_as_new=False)
     gates.bootstrapped({"tl-1": done})
     looks = {"tl-1": done, "tl-2": node("tl-2", "founded", configured_as_new=True), "tl-3": {"unreachable": True}}
     refusal = refused(gates.bootstrapped, looks)
     assert refusal.code == "server-bootstrap-unfinished"
-    assert re.search("tl-1 is up[^:]*tl-2 is up.*is-new-service: true.*tl-3 could not", refusal.found)
+    assert refusal.found == snapshot

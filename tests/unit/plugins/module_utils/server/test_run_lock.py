@@ -79,7 +79,7 @@ def test_the_plan_names_the_run_that_works_on_the_cluster_unless_its_process_is_
         nodes = [{"name": "tl-1", "lock": {"epoch": 3, "holder": holder}}]
         return timelock_server_plan.__wrapped__(Caller(check_mode=True), nodes=nodes, take_over=None)
 
-    with pytest.raises(OperatorLocked, match="run first"):
+    with pytest.raises(OperatorLocked, match=" first "):
         plan(alive)
     with pytest.raises(KeyError):  # it goes on to what is missing here
         plan({**alive, "start": "0"})

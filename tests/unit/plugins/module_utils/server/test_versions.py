@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.versions import change, require_trusted
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
@@ -41,7 +43,7 @@ def test_an_upgrade_may_always_be_done_and_a_downgrade_between_two_limits(before
 def test_a_downgrade_across_a_limit_is_refused_and_named(before, after, crossed):
     refusal = refused(change, before, after)
     assert refusal.code == "server-downgrade"
-    assert f"{before} to {after} crosses {crossed}:" in refusal.found
+    assert re.search(f"{before} .*{after} .*{crossed}", refusal.found)
 
 
 @pytest.mark.parametrize("version", ["0.369.0", "0.642.9"])

@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch impo
     encode_time_as_punch_key,
     find_max_time_and_timestamp,
 )
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 from hypothesis import given, strategies as st
 
 MINUTE = 60_000
@@ -78,10 +79,9 @@ def test_the_newest_rows_are_found_beside_one_of_a_wrong_clock(partitioner, monk
     assert cluster.read == 202 if partitioner == HASHED else cluster.read <= 12
 
 
-def test_a_table_that_is_too_large_to_be_read_is_not_taken_for_one_without_a_row(monkeypatch):
+def test_a_table_that_is_too_large_to_be_read_is_not_taken_for_one_without_a_row(monkeypatch, snapshot):
     monkeypatch.setattr(cassandra_punch, "SCAN_SECONDS", 0)
-    with pytest.raises(Refusal, match="too large"):
-        _newest(Cluster(HASHED), "orders", [NOW])
+    assert str(refused(_newest, Cluster(HASHED), "orders", [NOW])) == snapshot
 
 
 def test_one_scan_answers_every_question_until_it_is_forgotten():
@@ -96,15 +96,14 @@ def test_one_scan_answers_every_question_until_it_is_forgotten():
     assert cluster.read == 2 * len(cluster.rows)
 
 
-def test_an_earlier_scan_gives_its_highest_timestamp_and_is_not_taken_for_the_present_rows():
+def test_an_earlier_scan_gives_its_highest_timestamp_and_is_not_taken_for_the_present_rows(snapshot):
     first = cassandra_punch.PunchTable(Cluster(HASHED), "orders")
     first.read_highest()
 
     cluster = Cluster(HASHED)
     later = cassandra_punch.PunchTable(cluster, "orders", first.scan)
     assert later.read_highest() == 900
-    with pytest.raises(Refusal, match="earlier scan"):
-        later.read_rows([NOW], 1)
+    assert str(refused(later.read_rows, [NOW], 1)) == snapshot
     assert cluster.read == 0
 
 

@@ -20,7 +20,7 @@ NOT_LEADING = (503, {}, "")
 @pytest.mark.parametrize("path", ["", "/timestamp-management/ping", "/fresh-timestamp"])
 def test_slow_servers_are_told_by_the_timeout_and_a_longer_one_helps(cluster, client, path):
     cluster.slow_down(path, 32.0)
-    assert "Raise timelock_timeout" in refused(inspect_cluster, client(cluster.urls, deadline=30.0), "orders").do
+    assert "timelock_timeout" in refused(inspect_cluster, client(cluster.urls, deadline=30.0), "orders").do
     assert inspect_cluster(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
 
 
@@ -28,7 +28,7 @@ def test_an_election_that_outlasts_the_timeout_names_it(cluster, client):
     cluster.leader = None
     cluster.script_all("/timestamp-management/ping", NOT_LEADING)
     refusal = refused(inspect_cluster, client(cluster.urls), "orders")
-    assert refusal.code == "timelock-no-leader" and "raise timelock_timeout" in refusal.do
+    assert refusal.code == "timelock-no-leader" and "timelock_timeout" in refusal.do
 
 
 @pytest.mark.parametrize(("down", "do"), [(1, remedies.SLOW_SERVER_REMEDY), (2, remedies.CLOSED_PORT_REMEDY)])

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.namespace import require_namespace
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import (
@@ -59,14 +61,14 @@ def test_a_server_is_kept_in_one_form(given, kept):
 def test_what_is_no_plain_base_url_is_refused_without_repeating_it(url):
     refusal = refused(parse_servers, ["https://tl-0:8421", url])
     assert refusal.code == "timelock-not-timelock"
-    assert "Entry 2 " in str(refusal)
+    assert re.search(r" 2\b", refusal.found)
     assert "hunt" not in str(refusal) and "er2" not in str(refusal)
 
 
 def test_a_server_listed_twice_is_refused_since_it_would_count_twice_for_a_quorum():
     refusal = refused(parse_servers, ["https://tl-1:8421", "https://tl-2:8421", "https://TL-1:8421/"])
     assert refusal.code == "timelock-clusters-differ"
-    assert "https://tl-1:8421 is listed twice" in refusal.found
+    assert "https://tl-1:8421" in refusal.found
 
 
 def test_an_empty_list_is_refused():

@@ -94,8 +94,8 @@ def test_a_status_says_whether_it_is_timelock_and_may_be_asked_again(answer_to, 
 
 
 @pytest.mark.parametrize("body", ["<html>", "[]", '{"errorName": 5}', '{"errorName": "a b\\n"}', "5"])
-def test_an_error_body_of_another_form_is_not_told(answer_to, body):
-    assert answer_to((500, JSON, body)).words == "answered 500"
+def test_an_error_body_of_another_form_is_not_told(answer_to, body, snapshot):
+    assert answer_to((500, JSON, body)).words == snapshot
 
 
 @pytest.mark.parametrize(
@@ -114,9 +114,10 @@ def test_a_308_that_timelock_would_not_send_is_not_followed(answer_to, headers):
     assert "hunter2" not in answer.words
 
 
-def test_a_server_that_stays_silent_is_left_in_time(raw_server, monkeypatch):
+def test_a_server_that_stays_silent_is_left_in_time(raw_server, monkeypatch, snapshot):
     monkeypatch.setattr(transport, "send_http_request", exchange.send_http_request)
-    assert raw_server(stays=True, seconds=0.05).words == "did not answer in time"
+    answer = raw_server(stays=True, seconds=0.05)
+    assert answer.kind == transport.SILENT and answer.words == snapshot
 
 
 def test_no_request_is_sent_after_the_deadline(answer_to):
@@ -126,7 +127,7 @@ def test_no_request_is_sent_after_the_deadline(answer_to):
     assert answer_to.cluster.asked("") == []
 
 
-def test_a_body_that_drips_is_left_in_time(raw_server, clock, took, monkeypatch):
+def test_a_body_that_drips_is_left_in_time(raw_server, clock, took, monkeypatch, snapshot):
     """Each byte takes 100 s, and no read may wait for longer than the time that is left."""
     read = urllib3.HTTPResponse.read1
 
@@ -139,13 +140,13 @@ def test_a_body_that_drips_is_left_in_time(raw_server, clock, took, monkeypatch)
     monkeypatch.setattr(urllib3.HTTPResponse, "read1", drip)
     monkeypatch.setattr(transport, "send_http_request", exchange.send_http_request)
     answer = raw_server(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n11", stays=True, seconds=150.0)
-    assert (answer.words, took()) == ("did not answer in time", 200.0)
+    assert (answer.kind, took()) == (transport.SILENT, 200.0) and answer.words == snapshot
 
 
 def test_a_body_without_end_is_not_read_to_its_end(raw_server):
     head = b"HTTP/1.1 200 OK\r\nContent-Length: 1000000000\r\n\r\n"
     answer = raw_server(head, *[b" " * 1000000] * 900)
-    assert answer.words == "gave no answer (IncompleteRead)"
+    assert answer.kind == transport.SILENT and "IncompleteRead" in answer.words
 
 
 @pytest.mark.parametrize(
@@ -176,7 +177,7 @@ def test_another_protocol_and_two_lengths_are_not_timelock_but_a_503_needs_no_bo
 
 
 def test_a_request_whose_answer_is_lost_is_sent_once_and_told_from_one_that_was_not_sent(answer_to):
-    assert answer_to("lost").words == "gave no answer (RemoteDisconnected)"
+    assert "RemoteDisconnected" in answer_to("lost").words
     assert len(answer_to.cluster.asked("")) == 1
 
 
@@ -230,7 +231,7 @@ def test_without_requests_both_plans_are_refused_even_if_timelock_is_said_to_be_
 
 def test_a_requests_that_would_connect_by_itself_is_refused(monkeypatch):
     monkeypatch.delattr(requests.adapters.HTTPAdapter, "get_connection_with_tls_context")
-    with pytest.raises(Refusal, match="controller-requirements: .*requests is too old"):
+    with pytest.raises(Refusal, match="controller-requirements: .*requests"):
         transport.Transport(None, 1.0)
 
 

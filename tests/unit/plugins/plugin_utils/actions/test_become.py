@@ -47,10 +47,10 @@ def test_a_call_that_is_cut_off_after_a_greeting_has_not_been_refused(greeting, 
 def test_a_wrong_password_is_named_whatever_stood_before_the_prompt(greeting):
     watch = watch_sudo(greeting, "hunter22")
     watch.record_output(greeting + b"Sorry, try again.\n")
-    assert watch.diagnose_failure().what == 'has not accepted the password: "Sorry, try again."'
+    assert watch.diagnose_failure().what.endswith(': "Sorry, try again."')
 
 
-def test_a_password_that_has_not_worked_is_named_and_no_later_task_sends_it_again(monkeypatch, tmp_path):
+def test_a_password_that_has_not_worked_is_named_and_no_later_task_sends_it_again(monkeypatch, tmp_path, snapshot):
     monkeypatch.setattr(reconnecting.constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
     sudo, sent = become_loader.get("sudo"), []
     sudo.set_options(direct={"become_pass": "hunter22"})
@@ -61,6 +61,7 @@ def test_a_password_that_has_not_worked_is_named_and_no_later_task_sends_it_agai
         return 1, b"", b"Words that nobody knows\n"
 
     for _task in range(2):
-        with pytest.raises(AnsibleActionFail, match="sudo has not accepted the password"):
+        with pytest.raises(AnsibleActionFail) as raised:
             reconnecting._call_with_retries(call, SimpleNamespace(become=sudo), "node", 3, True, f"echo {sudo.success}")
+        assert str(raised.value) == snapshot
     assert sent == [True]

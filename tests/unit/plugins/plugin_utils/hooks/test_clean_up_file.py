@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import _is_task_file_absent
@@ -14,28 +16,22 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.hooks.clean_up im
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
-    [
-        ("- debug: {}", None),
-        ("", None),
-        ("a: b", "not a list of tasks"),
-        ("- [", "cannot be loaded"),
-        (None, "no file"),
-    ],
+    ("content", "is_refused"), [("- debug: {}", False), ("", False), ("a: b", True), ("- [", True), (None, True)]
 )
-@pytest.mark.parametrize("is_relative", [False, True])
-def test_a_clean_up_is_refused_unless_ansible_finds_a_list_of_tasks(tmp_path, monkeypatch, content, said, is_relative):
+def test_a_clean_up_is_refused_unless_ansible_finds_a_list_of_tasks(
+    tmp_path, monkeypatch, content, is_refused, snapshot
+):
     file = tmp_path / "tasks/clean_up.yml"
     file.parent.mkdir()
     if content is not None:
         file.write_text(content)
     monkeypatch.chdir(file.parent)
-    name = file.name if is_relative else str(file)
-    refusal = refuse_unloadable_clean_up(name, DataLoader())
-    if said:
-        assert f"timelock_cleanup_tasks names {name}, " in refusal.found and said in refusal.found
-    else:
-        assert refusal is None
+    for name in (str(file), file.name):
+        refusal = refuse_unloadable_clean_up(name, DataLoader())
+        assert (refusal is not None) == is_refused
+        if refusal:
+            assert re.search(f"timelock_cleanup_tasks .*{re.escape(name)}", refusal.found)
+            assert refusal.found.replace(str(tmp_path), "DIR").partition("YAML")[0] == snapshot
 
 
 def test_a_file_counts_as_absent_only_on_the_controller(tmp_path, monkeypatch):

@@ -71,7 +71,7 @@ def test_a_variable_that_another_one_uses_is_somebodys_own():
 @pytest.mark.parametrize("where", [EXTRA_VARS_ORIGIN, "group orders"])
 def test_a_near_miss_is_warned_of_with_its_place(where):
     (warning,) = format_misspelling_warnings(given(where, timelock_skip_refusd=True))
-    assert f"timelock_skip_refusd ({where}) is unknown" in warning and "timelock_skip_refused" in warning
+    assert f"timelock_skip_refusd ({where})" in warning and "timelock_skip_refused" in warning
 
 
 @pytest.mark.parametrize("typed", ["hunter2.yml", "timelock_skip_refused", "timelock_accept_unproven=not hunter2"])

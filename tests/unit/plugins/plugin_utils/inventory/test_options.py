@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -20,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.options
     version_warnings,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_origins import VariableOrigin
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 ROLES = Path(__file__).parents[5] / "roles"
 NAMES = set(option_kinds.KINDS_BY_OPTION)
@@ -174,7 +176,7 @@ def test_one_value_is_as_good_as_a_list_of_one(name, elements, text):
     ],
 )
 def test_what_no_task_could_use_is_refused(name, value):
-    assert refusal_of({name: value, "timelock_port": 8421}).found.startswith(f"{name} is {value!r},")
+    assert re.match(rf"{name} .*{re.escape(repr(value))}", refusal_of({name: value, "timelock_port": 8421}).found)
 
 
 @pytest.mark.parametrize(
@@ -211,7 +213,7 @@ def test_a_line_without_a_value_is_refused_before_a_task_fails_on_it(name):
     refuse_options({name: ""}, value_of)
 
 
-def test_no_folder_of_reports_is_made_that_the_next_run_would_read_as_inventory(tmp_path):
+def test_no_folder_of_reports_is_made_that_the_next_run_would_read_as_inventory(tmp_path, snapshot):
     (tmp_path / "prod/earlier").mkdir(parents=True)
 
     def check(path):
@@ -220,33 +222,34 @@ def test_no_folder_of_reports_is_made_that_the_next_run_would_read_as_inventory(
 
     for path in ("reports", "prod-reports", "prod/.reports", "prod/.runs/reports", "prod/earlier"):
         check(path)
-    with pytest.raises(Refusal, match="would read as part of the inventory"):
-        check("prod/reports")
+    assert refused(check, "prod/reports").found.replace(str(tmp_path), "DIR") == snapshot
 
 
 @pytest.mark.parametrize("name", ["timelock_plan_file", "timelock_status_file"])
-def test_a_file_that_the_next_run_would_read_as_inventory_is_warned_of_and_the_inventory_itself_refused(tmp_path, name):
+def test_a_file_that_the_next_run_would_read_as_inventory_is_warned_of_and_the_inventory_itself_refused(
+    tmp_path, name, snapshot
+):
     given = {name: str(tmp_path / "plan.json"), "ansible_inventory_sources": [str(tmp_path)]}
     refuse_options(given, value_of, OF_THE_PLAN)
     (warning,) = file_warnings(given, value_of)
-    assert name in warning and "would read as part of the inventory" in warning
+    assert name in warning and warning.replace(str(tmp_path), "DIR") == snapshot
     assert file_warnings({**given, name: str(tmp_path / ".plan.json")}, value_of) == []
     (tmp_path / "plan.json").touch()
-    with pytest.raises(Refusal, match="is the inventory itself"):
-        refuse_options({**given, "ansible_inventory_sources": [given[name]]}, value_of, OF_THE_PLAN)
+    refusal = refused(refuse_options, {**given, "ansible_inventory_sources": [given[name]]}, value_of, OF_THE_PLAN)
+    assert refusal.found.replace(str(tmp_path), "DIR") == snapshot
 
 
 def test_an_option_that_is_switched_off_is_refused_only_where_a_task_would_fail_on_that():
     refuse_options({"timelock_ca_path": False, "atlasdb_before_stop_tasks": []}, value_of)
-    with pytest.raises(Refusal, match="atlasdb_before_stop_tasks is not text"):
+    with pytest.raises(Refusal, match="atlasdb_before_stop_tasks"):
         refuse_options({"atlasdb_before_stop_tasks": False}, value_of)
 
 
 @pytest.mark.parametrize("written", ["0.910", "0.1130", "0.600"])
-def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
+def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written, snapshot):
     def warnings(version):
         return version_warnings([VariableOrigin("the group orders", None, (), 0, {"atlasdb_version": version})])
 
     assert warnings(written) == []
     (warning,) = warnings(yaml_load(written))
-    assert "the group orders" in warning and "all three parts" in warning
+    assert "the group orders" in warning and warning == snapshot

@@ -161,10 +161,10 @@ def test_a_name_may_be_overridden_wherever_ansible_allows_it(refused, more):
       "group_vars/service3.yml": {SERVICE_NAME_VARIABLE: "service3"},
       "group_vars/service4.yml": {SERVICE_NAME_VARIABLE: "service4"}}),
 ])  # fmt: skip
-def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, service, more):
+def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, tmp_path, service, more, snapshot):
     found = refused(service, **more)
     assert set(found) == {"service3", "service4"}
-    assert "highest precedence" not in found["service3"], "each place is named"
+    assert found["service3"].replace(str(tmp_path), "DIR") == snapshot
 
 
 @pytest.mark.parametrize(("services", "own"), [

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import functools
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -197,7 +198,7 @@ def test_a_shell_gives_ansible_the_options_of_the_call_again_but_for_secrets_whi
     words = subprocess.run(["/bin/sh", "-c", f"printf '%s\\0' {command}"], capture_output=True, text=True, check=True)
     again = parsed(words.stdout.split("\0")[1:-1])
     hidden = [option for option, value in options.items() if value in SECRET_SSH]
-    assert set(to_add.removesuffix(" as before").split(", ")) - {""} == {*hidden, *(f"-e {name}" for name in secrets)}
+    assert set(re.findall(r"-e \w+|--[\w-]+", to_add)) == {*hidden, *(f"-e {name}" for name in secrets)}
     differing = {key for key in called if called[key] != again[key]} - {"extra_vars", "args"}
     assert differing == {option[2:].replace("-", "_") for option in hidden}
     public = {name: value for name, value in variables_of(called).items() if name in {**first, **second}}
@@ -216,10 +217,8 @@ def test_a_shell_gives_ansible_the_options_of_the_call_again_but_for_secrets_whi
 )
 def test_the_line_above_a_command_says_what_to_add_to_it(monkeypatch, options, to_add):
     monkeypatch.setattr(context, "CLIARGS", parsed([*shlex.split(options), "atlasdb.timelock.migrate"]))
-    assert format_command_hint(STATUS, "To see") == [
-        f"To see, type this, and add {to_add} as before:",
-        "ansible-playbook atlasdb.timelock.status",
-    ]
+    hint, command = format_command_hint(STATUS, "To see")
+    assert re.fullmatch(f"To see[^-]* {to_add} [^-]*", hint) and command == "ansible-playbook atlasdb.timelock.status"
 
 
 def test_a_plan_file_is_kept_only_for_the_playbooks_that_are_not_held_to_it():
@@ -265,7 +264,7 @@ def test_a_new_shell_gets_the_variables_that_ansible_has_read_but_for_secrets_wh
     for name, value in {**CHOOSING, **SECRET_SETTINGS, **others}.items():
         monkeypatch.setenv(name, value)
     assert variables_in_new_shell(build_command_from_cli_args(RESUME, {})) == CHOOSING
-    assert describe_omitted_options({}) == f"{', '.join(sorted(SECRET_SETTINGS))} as before"
+    assert re.findall(r"[A-Z]+_\w+", describe_omitted_options({})) == sorted(SECRET_SETTINGS)
     assert "ANSIBLE_CONFIG='my env/chosen.cfg' " in build_ad_hoc_command("jump", "true")
 
 
@@ -280,7 +279,7 @@ def test_so_it_gets_those_that_an_inventory_plugin_or_a_path_in_the_configuratio
         "CLOUD_PROFILE": "prod",
         "STAGE": "prod",
     }
-    assert describe_omitted_options({}) == "CLOUD_TOKEN as before"
+    assert re.findall(r"[A-Z]{2}\w+", describe_omitted_options({})) == ["CLOUD_TOKEN"]
 
 
 def test_collections_and_plugins_beside_a_teams_playbook_are_found_without_that_playbook(monkeypatch, tmp_path):
@@ -332,7 +331,8 @@ def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
     commands = ShownCommands(build_playbook_command, describe_options_to_add())
     assert commands.remind_of_options() == []
     assert commands.command_for(RESUME)
-    assert commands.remind_of_options() == ["To each command, add -e token as before."]
+    (reminder,) = commands.remind_of_options()
+    assert "-e token" in reminder and "hunter2" not in reminder
 
 
 @pytest.mark.parametrize(

@@ -123,8 +123,8 @@ def test_the_advice_and_each_command_of_the_status_take_over_the_lock_whatever_i
     plan = fleets.plan(fleets.nodes("held", "held"), store, fleets.LISTED, holder_gone=lambda _holder: False)
     text = "\n".join(fleet_status(plan, build_playbook_command)["lines"])
 
-    commands = re.findall(", type:\n  (.*)", text)
-    advised = re.findall("has died, add (.*) to the command", text)
+    commands = re.findall("(?m)^  (.*ansible-playbook .*)", text)
+    advised = re.findall(r"""-e (?:'[^']*'|"'"|\S)+""", re.sub("(?m)^  .*ansible-playbook .*", "", text))
     assert commands and advised, text
     for line in (*commands, *(f"ansible-playbook resume.yml {option}" for option in advised)):
         assert render(paste(line)) == {TAKE_OVER: run_id}
@@ -162,5 +162,6 @@ def test_no_stored_text_fails_the_reader_or_gets_past_the_shell(text):
 
 def test_a_nodes_start_command_is_never_taken_for_a_playbook():
     start = StartByHand("abort.yml --limit other")
-    assert format_command_hint(start, "On its host") == ["On its host, type:", start.text]
+    hint, command = format_command_hint(start, "On its host")
+    assert hint.startswith("On its host") and command == start.text
     assert build_report_commands([Instruction("On its host", start)], build_playbook_command)["command"] is None

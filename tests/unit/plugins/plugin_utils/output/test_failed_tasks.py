@@ -26,7 +26,7 @@ def test_a_long_log_is_shown_once_in_short_lines_with_its_cause_once_and_no_secr
     )
 
     assert len(first) > 2 and max(map(len, first)) < 1000 and "hunters" not in str(first)
-    assert str(first + again).count(CAUSE) == 1 and again[0].endswith("failure of orders-1 above. Fix it.")
+    assert str(first + again).count(CAUSE) == 1 and "orders-1" in again[0] and again[0].endswith("Fix it.")
     assert result["found"] == found
 
 

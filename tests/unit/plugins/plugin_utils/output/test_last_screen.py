@@ -85,8 +85,8 @@ UP = [line(20, node, "start", "changed", "restart_others", proofs=SERVES) for no
 
 
 @pytest.mark.parametrize("then", [[], [*STOPPED, *UP], [*STOPPED, *UP, line(21, "o-1", "record", "begun", "report")]])
-def test_a_service_whose_lock_is_not_released_is_unfinished_though_no_node_is_down(then):
-    assert build_interruption_message([LOCKED, *then], "migrate.yml")[1].startswith("orders: begun, and not finished.")
+def test_a_service_whose_lock_is_not_released_is_unfinished_though_no_node_is_down(then, snapshot):
+    assert build_interruption_message([LOCKED, *then], "migrate.yml")[1] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -101,20 +101,20 @@ def test_a_run_that_has_left_nothing_unfinished_sends_to_the_status(lines):
     assert build_interruption_message(lines, "migrate.yml")[2:] == ["ansible-playbook atlasdb.timelock.status"]
 
 
-def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
+def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one(snapshot):
     again = [line(1, "o-1", "stop", "begun"), line(2, "o-1", "stop", "unchanged")]
-    assert "in an earlier run" in build_interruption_message(again, "migrate.yml")[1]
+    assert build_interruption_message(again, "migrate.yml")[1] == snapshot
 
 
 @pytest.mark.parametrize(
-    ("services", "first"),
-    [(20, "s0: migrated"), (1000, "No service has failed. The verdict has 981 more lines, above the recap.")],
+    "services",
+    [20, 1000],
 )
-def test_a_good_verdict_replaces_the_plan_and_is_repeated_as_far_as_it_fits(monkeypatch, capsys, services, first):
+def test_a_good_verdict_replaces_the_plan_and_is_repeated_as_far_as_it_fits(monkeypatch, capsys, services, snapshot):
     monkeypatch.setattr(last_screen, "_EXIT_STATE", bytearray(1 << 16))
     last_screen.save_summary_for_exit(["The plan"])
     last_screen.save_verdict_for_exit([])
     last_screen.save_success_summary_for_exit([*(f"s{number}: migrated" for number in range(services)), "The report"])
     last_screen._print_final_message(False)
     shown = capsys.readouterr().out.splitlines()
-    assert (len(shown), shown[0], shown[-1]) == (21, first, "The report")
+    assert (len(shown), shown[-1]) == (21, "The report") and shown[0] == snapshot

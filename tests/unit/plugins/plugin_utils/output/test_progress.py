@@ -58,14 +58,14 @@ def test_a_step_is_a_line_with_what_it_took_for_each_service_that_takes_it_and_e
     assert run.task(None) == [], "nothing was done in the other"
 
 
-def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most():
+def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most(snapshot):
     run = Run()
     run.task("stop", "node_offline", ["orders-1", "orders-2"], 120.0)
     run.ends(12.0, "orders-1")
-    assert re.search("12 s.* 108 s.* for orders-2 ", run.waiting)
+    assert re.search("12 s.* 108 s.* orders-2 ", run.waiting)
     assert run.asked == ["atlasdb_stop_timeout"], "once a task"
     run.now = 200.0
-    assert "waits 200 s, 80 s past its timeout, for" in run.waiting
+    assert re.search("200 s.* 80 s", run.waiting) and run.waiting == snapshot
     run.ends(201.0, "orders-2")
     assert run.waiting is None
 
@@ -75,7 +75,7 @@ def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_call
     run = Run()
     run.task("restart_others", "node_online", [f"orders-{number}.example" for number in range(7)], 300.0)
     line, _seconds = run.progress.waiting(columns)
-    assert len(line) <= columns and "at most 300 s" in line
+    assert len(line) <= columns and "300 s" in line
 
 
 def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
@@ -103,7 +103,7 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
 def test_a_wait_names_a_limit_only_if_it_has_one(module, limit, task, at_most):
     run = Run()
     run.task(None, module, ["orders-1"], limit, **task)
-    assert re.findall(r"at most (\d+) s", run.waiting) == at_most
+    assert re.findall(r"(\d+) s\b", run.waiting)[1:] == at_most
 
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))

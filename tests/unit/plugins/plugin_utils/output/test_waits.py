@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import time
 from functools import partial
 
@@ -45,22 +46,22 @@ def test_a_wait_has_a_line_after_some_seconds_and_then_at_least_every_twenty():
 
 def test_the_limit_of_a_node_that_had_to_wait_for_a_fork_counts_from_its_own_beginning():
     wait = Wait(Task("node_online"), 0.0, 300.0, {"orders-1": 0.0, "orders-6": 40.0})
-    assert wait.describe(61.0) == "waits 61 s, at most 279 s more, for orders-1, orders-6 to serve"
+    assert re.search("61 s.* 279 s.* orders-1, orders-6", wait.describe(61.0))
 
 
-def test_an_announced_wait_replaces_the_words_and_the_limit_of_its_task_until_it_ends(announcing):
+def test_an_announced_wait_replaces_the_words_and_the_limit_of_its_task_until_it_ends(announcing, snapshot):
     wait = _wait_for_sessions()
     announced_waits.announce_wait("the {store}", 120)
-    assert wait.describe(time.monotonic() + 20).endswith(" s, at most 100 s more, for the {store}")
+    assert re.search(r" 100 s.* the \{store\}$", wait.describe(time.monotonic() + 20))
     announced_waits.announce_end_of_wait()
-    assert wait.describe(wait.began + 4) == "waits 4 s, at most 6 s more, for the other sessions of the store to end"
+    assert wait.describe(wait.began + 4) == snapshot
 
 
-def test_an_announced_wait_holds_for_no_other_node_and_no_later_task(announcing):
+def test_an_announced_wait_holds_for_no_other_node_and_no_later_task(announcing, snapshot):
     of_another = _wait_for_sessions("users-1")
     announced_waits.announce_wait("the store", 120)
     for wait in (of_another, _wait_for_sessions()):
-        assert "the other sessions" in wait.describe(time.monotonic())
+        assert wait.describe(wait.began) == snapshot
 
 
 @pytest.mark.parametrize(("module", "repeated"), [("ansible.builtin.wait_for", False), ("timelock_info", True)])
@@ -70,15 +71,15 @@ def test_a_task_of_timelocks_servers_gives_its_own_limit(module, repeated):
 
 
 @pytest.mark.parametrize(
-    ("tasks_file", "said"),
+    "tasks_file",
     [
-        ("stop.yml", "waits 10 s, at most 110 s more, for orders-1 to stop"),
-        ("try_hold.yml", "waits 10 s, at most 290 s more, for the test start of orders-1 to fail"),
-        ("start.yml", "waits 10 s, at most 290 s more, for orders-1 to serve"),
-        ("configure.yml", "waits 10 s for orders-1 to switch the configuration"),
+        "stop.yml",
+        "try_hold.yml",
+        "start.yml",
+        "configure.yml",
     ],
 )
-def test_a_task_on_a_node_says_what_this_very_task_waits_for_with_its_own_limit(tasks_file, said):
+def test_a_task_on_a_node_says_what_this_very_task_waits_for_with_its_own_limit(tasks_file, snapshot):
     role = ROOT / "roles/atlasdb"
     defaults = yaml.safe_load((role / "defaults/main.yml").read_text())
     tasks = [
@@ -88,4 +89,4 @@ def test_a_task_on_a_node_says_what_this_very_task_waits_for_with_its_own_limit(
         if key.startswith("atlasdb.timelock.")
     ]
     waits = [Wait(task, 0.0, task.read_limit(defaults.get), {"orders-1": 0.0}) for task in tasks]
-    assert {wait.describe(10.0) for wait in waits} == {said}
+    assert {wait.describe(10.0) for wait in waits} == snapshot

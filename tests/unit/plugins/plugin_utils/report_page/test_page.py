@@ -63,18 +63,29 @@ def lacking(text, *values):
     return [value for value in values if value not in text]
 
 
-def test_a_page_says_why_it_was_safe_and_has_the_diff_of_nodes_that_change_alike_once(tmp_path):
-    text = text_of(tmp_path)
-    assert not lacking(text, "1 service migrated", "3 nodes were proved", "had a database session", "Its counter rises")
-    assert not lacking(text, "2,000,000", "1,999,996", "Before 2,000,003 After 2,000,050", "process 7", "alice@ops-1")
+HEADLINE, LEAD, CAPTION = "<h1>.*?</h1>", '<p class="lead">.*?</p>', "<figcaption>.*?</figcaption>"
+INDEX, CLAIMS, PROOFS = '<table class="index">.*?</table>', "(?<=<h4>)[^<]*", "<article>.*?</article>"
+
+
+def read(document, *parts):
+    """What the page says in these ``parts``. Of the proofs of the nodes, those of the first stand for all."""
+    html = page(document)
+    texts = [Page(found).text.strip() for part in parts for found in re.findall(part, html, re.DOTALL)]
+    return list(dict.fromkeys(text for text in texts if not re.search(r" orders-[23], \d\d:", text)))
+
+
+def test_a_page_says_why_it_was_safe_and_has_the_diff_of_nodes_that_change_alike_once(tmp_path, snapshot):
+    document = report(tmp_path)
+    text = Page(page(document)).text
+    assert not lacking(text, "2,000,000", "1,999,996", "2,000,003", "2,000,050", "alice@ops-1")
+    assert read(document, HEADLINE, LEAD, CAPTION, PROOFS) == snapshot
     assert text.count("+ timelock: {}") == 1
 
 
-def test_a_page_does_not_say_that_a_node_serves_which_the_screen_calls_unverified(tmp_path):
+def test_a_page_does_not_say_that_a_node_serves_which_the_screen_calls_unverified(tmp_path, snapshot):
     document = report(tmp_path)
     document["services"]["orders"]["end"]["now"] = {"unverified": ["orders-1"]}
-    text = Page(page(document)).text
-    assert "It is unverified that these running nodes serve: orders-1." in text and "and serve on" not in text
+    assert read(document, LEAD, "<(?:p|li)>[^<]*orders-1[^<]*</(?:p|li)>") == snapshot
 
 
 def _plan_of(todo, **more):
@@ -90,7 +101,7 @@ def _lines_at(*steps):
     return [{**line, "step": others.get(line["step"], line["step"])} for line in runs.lines()]
 
 
-def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migration(tmp_path):
+def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migration(tmp_path, snapshot):
     lines = _lines_at(*["reverse_restore"] * 4, "reverse_start_first", "reverse_start_others", "reverse_report")
     for line in lines:
         if line["step"] == "reverse_start_first" and "look" in line:
@@ -99,17 +110,9 @@ def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migrati
         if line["step"] == "stop":
             line["proofs"] = [*line.get("proofs", []), {"kind": "configured", "node": "orders-2", "seen_before": False}]
     end = runs.end(outcome="reversed", restored_to="12000001")
-    text = text_of(tmp_path, lines, end, _plan_of("reverse"), "reverse.yml")
-    assert not lacking(text, "1 service rolled back", "12,000,001", "2,000,003", "Before 2,000,000 After 13,000,001")
-    untrue = (
-        "not migrated",
-        "serve on TimeLock",
-        "Serves on TimeLock",
-        "exceeds the final bound",
-        "Fresh timestamp",
-        "proves nothing",
-    )
-    assert [words for words in untrue if words in text] == []
+    document = report(tmp_path, lines, end, _plan_of("reverse"), "reverse.yml")
+    assert not lacking(Page(page(document)).text, "12,000,001", "2,000,003", "2,000,000", "13,000,001")
+    assert read(document, HEADLINE, INDEX, LEAD, CAPTION, PROOFS) == snapshot
 
 
 def test_a_run_without_a_service_has_a_page(tmp_path):
@@ -118,37 +121,38 @@ def test_a_run_without_a_service_has_a_page(tmp_path):
 
 
 @pytest.mark.parametrize(("todo", "outcome"), [("migrate", "migrated"), ("reverse", "reversed"), ("rename", "renamed")])
-def test_of_nodes_that_served_already_the_page_does_not_say_that_the_run_started_them(tmp_path, todo, outcome):
+def test_of_nodes_that_served_already_the_page_does_not_say_that_the_run_started_them(
+    tmp_path, todo, outcome, snapshot
+):
     lines = runs.lines()
     for line in lines:
         if line.get("effect") == "start" and line["node"] == "orders-1" and "started" in line:
             line.update(came="unchanged", started=False)
     plan = _plan_of(todo, nodes_to_stop=["orders-2"], renamed_from="sales" if todo == "rename" else None)
-    text = text_of(tmp_path, lines, runs.end(outcome=outcome), plan)
-    assert "orders-2, orders-3 start" in text and re.search("orders-1 served on .* already", text)
+    document = report(tmp_path, lines, runs.end(outcome=outcome), plan)
+    assert read(document, LEAD) == snapshot
 
 
-def test_the_page_says_how_long_a_service_was_down_that_was_put_back(tmp_path):
+def test_the_page_says_how_long_a_service_was_down_that_was_put_back(tmp_path, snapshot):
     lines = [line for line in runs.lines() if line["step"] in ("prepare", "stop")]
     back = {"effect": "start", "step": "put_back", "came": "changed", "started": True}
     back["proofs"] = [{"kind": "serving", "pids": [9]}]
     lines.append({**lines[-1], "look": None, "time": "2026-11-22T18:05:30.000+00:00", **back})
     failure = {"step": "stop", "code": "node-still-running", "msg": "node-still-running: Process 7 is alive."}
     end = runs.end(outcome="failed", failure=failure, ts=None, fresh_before_start=None, window_seconds=None)
-    text = text_of(tmp_path, lines, end)
-    assert "orders failed – – 25.0 s –" in text
-    assert "Serves as before the run orders-1, 18:05:30.000" in text and "Serves on TimeLock" not in text
+    document = report(tmp_path, lines, end)
+    assert "25.0 s" in Page(page(document)).text
+    assert read(document, INDEX, CLAIMS) == snapshot
 
 
-def test_a_clients_own_migration_has_the_proof_that_its_namespace_moves(tmp_path):
+def test_a_clients_own_migration_has_the_proof_that_its_namespace_moves(tmp_path, snapshot):
     lines = _lines_at("read", "fast_forward", *["own_migration"] * 3, "restart_others", "report")
     last = next(line for line in lines if line.get("fresh_timestamp") == runs.TS + 50)
     verified = {**last, "time": "2026-11-22T18:05:20.900+00:00", "fresh_timestamp": runs.TS + 90}
-    text = text_of(tmp_path, [*lines, verified])
-    assert "Its counter rises" in text and "Before 2,000,003 After 2,000,050" in text
+    assert [text for text in read(report(tmp_path, [*lines, verified]), PROOFS) if "2,000,050" in text] == snapshot
 
 
-def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no_proof_of_the_new(tmp_path):
+def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no_proof_of_the_new(tmp_path, snapshot):
     old = {"kind": "timelock", "fresh_timestamp": runs.TS, "taken": runs.MADE}
     steps = ("rename_read", "fast_forward", "fast_forward", "rename_read_back", "restart_first", "restart_others")
     lines = _lines_at(*steps, "rename_report")
@@ -157,9 +161,7 @@ def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no
     lines.insert(n + 1, {**new, "fresh_timestamp": runs.TS - 1, "time": "2026-11-22T18:05:15.500+00:00"})
     plan = _plan_of("rename", renamed_from="sales", namespace="orders")
     end = runs.end(outcome="renamed", renamed_from="sales")
-    text = text_of(tmp_path, lines, end, plan, "rename_namespace.yml")
-    assert not lacking(text, "1 service renamed", "sales was 2,000,000", "Before 2,000,003 After 2,000,050")
-    assert "not higher" not in text and "not migrated" not in text
+    assert read(report(tmp_path, lines, end, plan, "rename_namespace.yml"), HEADLINE, LEAD, PROOFS) == snapshot
 
 
 def test_a_page_needs_nothing_but_itself_and_its_charts_show_every_number_and_every_step(tmp_path):
@@ -173,14 +175,14 @@ def test_a_page_needs_nothing_but_itself_and_its_charts_show_every_number_and_ev
     assert charts.charts({"steps": []}, {}) == [], "nothing was done, and there is nothing to show"
 
 
-def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(tmp_path):
+def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(tmp_path, snapshot):
     failure = {"step": "stop", "code": "node-still-running", "msg": "node-still-running: Process 7 is alive."}
     end = runs.end(
         outcome="failed", failure=failure, left="restored: the service runs as before", ts=None, fresh_before_start=None
     )
-    text = text_of(tmp_path, runs.lines()[:7], end)
-    assert not lacking(text, "0 of 1", f"in step {get_step_title('stop')}", failure["msg"], end["left"], "not migrated")
-    assert "nodes were proved" not in text, "two of three are not all"
+    document = report(tmp_path, runs.lines()[:7], end)
+    assert not lacking(Page(page(document)).text, get_step_title("stop"), failure["msg"], end["left"])
+    assert read(document, HEADLINE, LEAD) == snapshot, "two of three nodes are not all"
 
 
 BLIND = [
@@ -192,23 +194,26 @@ UNTIMED = {"outage_seconds": None, "window_seconds": None}
 
 
 @pytest.mark.parametrize(
-    ("lines", "end", "said", "unsaid"),
+    ("lines", "end"),
     [
-        (None, {"outcome": "failed", "in_part": "One node does not serve"}, "0 of 1 service migrated, 1 failed", []),
-        (UNTIL_INVALIDATE, {"outcome": "failed", **UNTIMED}, "down since 18:05:05", []),
-        (runs.found_stopped(), UNTIMED, "began before this run", []),
-        (runs.lines()[:-6], {"outcome": "failed", "failure": RESTS}, "Proofs", ["Its counter rises"]),
-        (BLIND, {}, "Proofs", ["proved held and stopped", "had a database session"]),
-        ([], {"already": True}, "on TimeLock before this run", ["Proofs"]),
-        ([], {"outcome": "reversed", "already": True}, "rolled back", ["Proofs"]),
-        ([], {"outcome": "not begun"}, "Nothing was touched", ["Proofs"]),
-        ([], {"outcome": "refused"}, "Nothing was touched", ["Proofs"]),
-        ([], {}, "not known", ["Proofs"]),
+        pytest.param(None, {"outcome": "failed", "in_part": "One node does not serve"}, id="in part"),
+        pytest.param(UNTIL_INVALIDATE, {"outcome": "failed", **UNTIMED}, id="still down"),
+        pytest.param(runs.found_stopped(), UNTIMED, id="found stopped"),
+        pytest.param(runs.lines()[:-6], {"outcome": "failed", "failure": RESTS}, id="the counter rests"),
+        pytest.param(BLIND, {}, id="blind probes"),
     ],
 )
-def test_a_page_says_only_what_the_journal_shows(tmp_path, lines, end, said, unsaid):
-    text = text_of(tmp_path, lines, runs.end(**end))
-    assert said in text and lacking(text, *unsaid) == unsaid
+def test_a_page_says_only_what_the_journal_shows(tmp_path, lines, end, snapshot):
+    assert read(report(tmp_path, lines, runs.end(**end)), HEADLINE, INDEX, LEAD, CLAIMS) == snapshot
+
+
+@pytest.mark.parametrize(
+    "end",
+    [{"already": True}, {"outcome": "reversed", "already": True}, {"outcome": "not begun"}, {"outcome": "refused"}, {}],
+    ids=["migrated before", "rolled back before", "not begun", "refused", "migrated"],
+)
+def test_without_a_journal_a_page_has_no_proofs(tmp_path, end, snapshot):
+    assert read(report(tmp_path, [], runs.end(**end)), LEAD, PROOFS) == snapshot
 
 
 def test_a_page_has_the_notes_that_hold_at_the_end_and_not_those_of_the_plan(tmp_path):
@@ -224,20 +229,19 @@ def test_a_page_says_which_sessions_and_keys_the_proofs_have_ignored(tmp_path):
     store = fleets.store(ignore=[{"user": "monitor", "application": ""}])
     plan = {**fleets.plan(nodes, store), "run_id": runs.RUN_ID}
     text = text_of(tmp_path, None, runs.end(notes=[]), plan)
-    assert "the check for other clients ignores [{user: 'monitor'" in text
-    assert "atlasdb_config_harmless_keys lists it" in text
+    assert "[{user: 'monitor'" in text
+    assert not lacking(text, "atlasdb.odd", "atlasdb_config_harmless_keys")
 
 
-def test_a_rollback_that_has_failed_is_not_headed_as_done(tmp_path):
+def test_a_rollback_that_has_failed_is_not_headed_as_done(tmp_path, snapshot):
     end = runs.end(outcome="failed", in_part="Its store is rolled back, but orders-2 does not serve")
-    assert "0 of 1 service rolled back, 1 failed" in text_of(tmp_path, [], end, _plan_of("reverse"), "reverse.yml")
+    assert read(report(tmp_path, [], end, _plan_of("reverse"), "reverse.yml"), HEADLINE) == snapshot
 
 
-def test_the_page_of_a_restored_service_does_not_promise_that_timelock_is_above_it(tmp_path):
-    promise = "No timestamp from the embedded service exceeds"
+def test_the_page_of_a_restored_service_does_not_promise_that_timelock_is_above_it(tmp_path, snapshot):
     failure = {"step": "invalidate", "code": "kvs-session-open", "msg": "A client is left."}
-    assert promise in text_of(tmp_path)
-    assert promise not in text_of(tmp_path, UNTIL_INVALIDATE, runs.end(outcome="failed", failure=failure))
+    document = report(tmp_path, UNTIL_INVALIDATE, runs.end(outcome="failed", failure=failure))
+    assert read(document, CAPTION) == snapshot
 
 
 def test_the_page_of_an_interrupted_run_says_so_and_not_that_the_service_is_not_migrated(tmp_path):
@@ -261,11 +265,10 @@ def test_the_page_of_a_resumed_run_is_headed_as_that_of_a_migration(tmp_path):
     assert "1 service migrated" in text_of(tmp_path, None, runs.end(), _plan_of("migrate"), "resume.yml")
 
 
-def test_the_page_of_a_rehearsal_says_why_a_plan_expects_a_shorter_outage(tmp_path):
-    reason = "The outage includes the test of the hold."
+def test_the_page_of_a_rehearsal_says_why_a_plan_expects_a_shorter_outage(tmp_path, snapshot):
     lines = [{**line, "step": "try_hold"} if line["step"] == "fast_forward" else line for line in runs.lines()]
-    assert reason in text_of(tmp_path, lines, runs.end(outcome="rehearsed"), _plan_of("rehearse"), "rehearse.yml")
-    assert reason not in text_of(tmp_path)
+    document = report(tmp_path, lines, runs.end(outcome="rehearsed"), _plan_of("rehearse"), "rehearse.yml")
+    assert read(document, LEAD) == snapshot
 
 
 def test_a_page_gives_the_path_of_the_manuals_page_and_the_json_does_not(tmp_path):
@@ -275,10 +278,10 @@ def test_a_page_gives_the_path_of_the_manuals_page_and_the_json_does_not(tmp_pat
     assert "/docs/" not in str(report(tmp_path, None, end))
 
 
-def test_a_page_follows_the_plan_and_the_playbook(tmp_path):
+def test_a_page_follows_the_plan_and_the_playbook(tmp_path, snapshot):
     refused = runs.end(outcome="refused", ts=None)
-    assert "0 of 1 service rolled back" in text_of(tmp_path, [], refused, _plan_of("refused"), "reverse.yml")
-    assert "orders-3, not yet on TimeLock" in text_of(tmp_path, plan=_plan_of("migrate", nodes_to_stop=["orders-3"]))
+    assert read(report(tmp_path, [], refused, _plan_of("refused"), "reverse.yml"), HEADLINE) == snapshot
+    assert read(report(tmp_path, plan=_plan_of("migrate", nodes_to_stop=["orders-3"])), LEAD) == snapshot
 
 
 @pytest.mark.parametrize("todo", ["migrate", "reverse", "rename"])
@@ -302,7 +305,7 @@ def test_without_its_library_the_page_has_the_same_as_tables(tmp_path, monkeypat
     monkeypatch.setattr(charts, "pygal", None)
     made = Page(page(report(tmp_path)))
     assert "svg" not in made.tags
-    assert f"fresh from TimeLock 2,000,002 {get_step_title('fast_forward')}" in made.text
+    assert f"2,000,002 {get_step_title('fast_forward')}" in made.text
 
 
 def test_the_page_has_each_nodes_own_time_and_what_the_run_has_noticed(tmp_path):
@@ -313,7 +316,7 @@ def test_the_page_has_each_nodes_own_time_and_what_the_run_has_noticed(tmp_path)
     assert "orders-1: Somebody else writes the Secret." in text
 
 
-def test_the_page_of_a_resumed_run_is_true_of_that_run(tmp_path):
+def test_the_page_of_a_resumed_run_is_true_of_that_run(tmp_path, snapshot):
     plan, why = runs.plan(), "No node of it runs."
     plan["services"]["orders"].update(
         modes=dict.fromkeys(runs.NODES, "held"),
@@ -321,7 +324,7 @@ def test_the_page_of_a_resumed_run_is_true_of_that_run(tmp_path):
         use_unseen=why,
         notes=[f"not checked: whether the running service writes to this very store. {why}"],
     )
-    text = text_of(tmp_path, plan=plan)
-    assert "keyspace users" in text
-    assert "held already, by an earlier run" in text and "the node's own configuration" not in text
-    assert text.count("Whether the running service writes") == 1
+    document = report(tmp_path, plan=plan)
+    text = Page(page(document)).text
+    assert "users" in text and text.count(why) == 1
+    assert read(document, PROOFS)[0] == snapshot

@@ -187,7 +187,7 @@ EVERYWHERE = pytest.mark.parametrize(("layout", "zone"), list(zip(LAYOUTS, (-8, 
 )
 def test_the_time_of_an_error_counts_in_any_zone(host, layout, zone, entries, age, is_cause):
     line = read(host, layout, zone, entries, age)["cause"]["line"]
-    assert line.endswith("no TimeLock" if is_cause else "; no cause in the log")
+    assert ("no TimeLock" in line) == is_cause
 
 
 @EVERYWHERE
@@ -212,8 +212,8 @@ def test_the_kernels_log_tells_that_the_process_was_killed_for_lack_of_memory(ho
     (host.folder / "kmsg").write_text(record)
     monkeypatch.setattr(kernel_log, "_KMSG_PATH", str(host.folder / "kmsg"))
     monkeypatch.setattr(kernel_log, "time", SimpleNamespace(time=time.time, monotonic=lambda: now))
-    line = read(host, "logback", 0, {9: ORDINARY[0]}, None)["cause"]["line"]
-    assert ("lack of memory" in line) is is_told
+    cause = read(host, "logback", 0, {9: ORDINARY[0]}, None)["cause"]
+    assert (cause["kind"] == "out-of-memory") is is_told
 
 
 def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service(host):

@@ -10,12 +10,13 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize("make", [os.mkfifo, os.mkdir], ids=["pipe", "folder"])
-def test_what_took_the_place_of_a_file_when_it_is_opened_is_refused_and_not_waited_for(tmp_path, monkeypatch, make):
+def test_what_took_the_place_of_a_file_when_it_is_opened_is_refused_and_not_waited_for(
+    tmp_path, monkeypatch, make, snapshot
+):
     path = tmp_path / "install.yml"
     path.write_bytes(b"atlasdb: {}\n")
     assert disk.read(str(path)) == b"atlasdb: {}\n"
@@ -27,8 +28,7 @@ def test_what_took_the_place_of_a_file_when_it_is_opened_is_refused_and_not_wait
         return whole(name, flags)
 
     monkeypatch.setattr(os, "open", open_another)
-    with pytest.raises(Refusal, match="is not a regular file"):
-        disk.read(str(path))
+    assert refused(disk.read, str(path)).found.replace(str(tmp_path), "DIR") == snapshot
 
 
 @pytest.mark.parametrize(("number", "code"), [(errno.EIO, "config-not-writable"), (errno.EACCES, "config-missing")])

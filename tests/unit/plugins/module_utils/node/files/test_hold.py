@@ -27,9 +27,15 @@ def beside(tmp_path):
 def test_a_hold_says_who_took_it_and_is_recognised_by_its_first_line_also_if_it_was_saved_on_windows(beside):
     text = hold.render(beside, RUN, "2026-03-01T00:00:00Z", "ab" * 32)
     assert text.startswith(b"# held by atlasdb.timelock\n")
-    assert all(word in text for word in (b"orders", b"alice@ops", b"run-5", b"epoch 5", b"2026-03-01", b"SELECT last_"))
+    assert all(word in text for word in (b"orders", b"alice@ops", b"run-5", b" 5", b"2026-03-01", b"SELECT last_"))
     assert is_hold(text) and is_hold(b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"))
     assert not any(map(is_hold, (b"", b"atlasdb: {}\n", b"\n" + text, b"# held by somebody else\n")))
+
+
+@pytest.mark.parametrize("playbook", ["migrate.yml", "reverse.yml"])
+def test_a_hold_says_whether_and_how_it_may_be_released_by_hand(beside, playbook, snapshot):
+    text = hold.render(beside, Run(*astuple(RUN)[:-1], playbook), "2026-03-01T00:00:00Z", "ab" * 32).decode()
+    assert text.replace(os.path.dirname(beside.path), "DIR") == snapshot
 
 
 @pytest.mark.parametrize("playbook", ["migrate", "rehearse", "repair", "reverse", "rename_namespace", "server_list"])
@@ -38,7 +44,7 @@ def test_a_hold_names_resume_and_abort_and_has_a_checklist_only_for_a_migration_
     hold.take(beside, run, {"pids": []}, was_running=False)
     text = disk.read(beside.path)
     assert b"atlasdb.timelock.resume" in text and b"atlasdb.timelock.abort" in text
-    assert (b" mv " in text) == (playbook in ("migrate", "rehearse")) != (b"Never release" in text)
+    assert (b" mv " in text) == (playbook in ("migrate", "rehearse"))
     assert b"status" not in text, "it needs a playbook"
     disk.move(hold.read_marker(beside)["kept"], beside.path)
     assert hold.retake(beside, hold.read_marker(beside), None)
@@ -64,7 +70,7 @@ def test_a_repair_withdraws_the_checklist_of_an_earlier_hold_which_stays_intact_
     assert hold.is_intact(beside, hold.read_marker(beside))
 
     hold.withdraw_checklist(beside)
-    assert b"Never release" in disk.read(beside.path) and b" mv " not in disk.read(beside.path)
+    assert b"atlasdb.timelock.resume" in disk.read(beside.path) and b" mv " not in disk.read(beside.path)
     assert hold.read_marker(beside)["hold_sha256"] == disk.sha256(disk.read(beside.path))
     assert not hold.withdraw_checklist(beside)
 

@@ -29,7 +29,7 @@ def test_only_the_same_call_waits_beyond_the_timeout_and_reports_what_the_attemp
         attempt.enter_context(lock.node_lock(beside, first, {"changed": True, "started": True}))
         if call != "first":
             second = lock.NodeModuleCall("run", 60, call)
-            with pytest.raises(Refusal, match="after 60 s"), lock.node_lock(beside, second, result):
+            with pytest.raises(Refusal, match=" 60 s"), lock.node_lock(beside, second, result):
                 pass
         with lock.node_lock(beside, lock.NodeModuleCall("run", 600 if call != "first" else 60, call), result):
             assert clock.now == 300

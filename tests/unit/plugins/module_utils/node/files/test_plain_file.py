@@ -34,13 +34,13 @@ def test_only_a_regular_file_is_plain(tmp_path, kind):
     assert refused(require_plain, str(path)).code == ("hold-impossible" if kind == "link" else "config-missing")
 
 
-def test_a_full_disk_and_a_folder_that_is_not_writable_have_their_own_advice(tmp_path, monkeypatch):
+def test_a_full_disk_and_a_folder_that_is_not_writable_have_their_own_advice(tmp_path, monkeypatch, snapshot):
     path = tmp_path / "install.yml"
     path.write_text("x")
     assert why_not_writable(str(path)) is None
     real = os.statvfs(tmp_path)
     monkeypatch.setattr(os, "statvfs", lambda _folder: os.statvfs_result((*real[:4], 1, *real[5:])))
-    assert "Free space" in why_not_writable(str(path)).do
+    assert why_not_writable(str(path)).do.replace(str(tmp_path), "DIR") == snapshot
     monkeypatch.setattr(os, "statvfs", lambda _folder: real)
     monkeypatch.setattr(os, "access", lambda _name, _mode: False)
     assert "ansible_become" in why_not_writable(str(path)).do

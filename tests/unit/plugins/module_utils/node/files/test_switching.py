@@ -126,12 +126,12 @@ def test_a_node_is_not_gone_while_anybody_listens_on_its_port_or_is_connected_to
     held.end(OTHER)
     held.start(OTHER, "stranger", has=(LISTENING, CONNECTED))
     refusal = refused(prove, held)
-    assert refusal.code == "port-still-open" and f"process {OTHER} (stranger)" in refusal.found
+    assert refusal.code == "port-still-open" and f"{OTHER} (stranger)" in refusal.found
 
 
-def test_it_is_gone_beside_a_program_on_its_port_that_is_proved_to_be_another(held):
+def test_it_is_gone_beside_a_program_on_its_port_that_is_proved_to_be_another(held, snapshot):
     held.start(OTHER, "stranger", has=(LISTENING,))
-    assert "only another program listens on 8080" in prove(held)[1]["detail"]
+    assert prove(held)[1]["detail"].replace(str(held.folder), "DIR") == snapshot
 
 
 def test_a_hold_that_is_overwritten_during_the_proof_is_no_proof(held, monkeypatch):
@@ -301,18 +301,18 @@ def test_a_node_serves_with_a_young_process_that_listens_and_is_connected_to_tim
 
 
 @pytest.mark.parametrize(
-    ("process", "code", "words"),
+    ("process", "code"),
     [
-        ({"start": 100}, "node-unhealthy", "older than its configuration"),
-        ({"has": (CONNECTED,)}, "node-unhealthy", "does not listen on port 8080"),
-        ({"has": (LISTENING,)}, "node-not-on-timelock", CONNECTED_TO),
-        ({"state": "Z"}, "node-unhealthy", "it has no process"),
+        ({"start": 100}, "node-unhealthy"),
+        ({"has": (CONNECTED,)}, "node-unhealthy"),
+        ({"has": (LISTENING,)}, "node-not-on-timelock"),
+        ({"state": "Z"}, "node-unhealthy"),
     ],
 )
-def test_that_a_node_has_started_proves_nothing(held, process, code, words):
+def test_that_a_node_has_started_proves_nothing(held, process, code, snapshot):
     started(held, **process)
     refusal = refused(serving, held)
-    assert refusal.code == code and words in refusal.found
+    assert refusal.code == code and refusal.found.replace(str(held.folder), "DIR") == snapshot
 
 
 def test_a_node_whose_health_check_fails_does_not_serve(held):

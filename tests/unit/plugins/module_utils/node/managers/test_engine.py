@@ -14,7 +14,6 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import ProgramResult
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine, systemd
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
@@ -93,37 +92,39 @@ def test_a_container_between_two_restarts_has_to_be_stopped():
 
 
 @pytest.mark.parametrize(
-    ("state", "ended"),
+    "state",
     [
-        ({"Status": "exited", "ExitCode": 137, "OOMKilled": True}, "was killed by the kernel for lack of memory"),
-        ({"Status": "restarting", "ExitCode": 137}, "ended with status 137, which usually means SIGKILL"),
-        ({"Status": "created", "ExitCode": 0}, ""),
+        {"Status": "exited", "ExitCode": 137, "OOMKilled": True},
+        {"Status": "restarting", "ExitCode": 137},
+        {"Status": "created", "ExitCode": 0},
     ],
 )
-def test_an_engine_tells_the_restarts_and_how_the_container_ended(state, ended):
+def test_an_engine_tells_the_restarts_and_how_the_container_ended(state, snapshot):
     found = inspect([{**of_docker(Pid=0, **state)[0], "RestartCount": 4}]).state
-    assert (found.restarts, found.ended.words if found.ended else "") == (4, ended)
+    assert found.restarts == 4 and (found.ended and found.ended.words) == snapshot
 
 
 @pytest.mark.parametrize(
-    ("shown", "ended"),
+    "shown",
     [
-        ("ExecMainCode=2 ExecMainStatus=9 Result=oom-kill", "was killed by the kernel for lack of memory"),
-        ("ExecMainCode=3 ExecMainStatus=11 Result=core-dump", "was killed by SIGSEGV"),
-        ("ExecMainCode=1 ExecMainStatus=3 Result=exit-code", "ended with status 3"),
-        ("ExecMainCode=0 ExecMainStatus=0 Result=success", ""),
+        "ExecMainCode=2 ExecMainStatus=9 Result=oom-kill",
+        "ExecMainCode=3 ExecMainStatus=11 Result=core-dump",
+        "ExecMainCode=1 ExecMainStatus=3 Result=exit-code",
+        "ExecMainCode=0 ExecMainStatus=0 Result=success",
     ],
 )
-def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown, ended):
+def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown, snapshot):
     shown += " LoadState=loaded ActiveState=activating SubState=auto-restart MainPID=0 ControlGroup= NRestarts=4"
     monkeypatch.setattr(systemd.ManagerCli, "run", lambda *_asked: ProgramResult(0, shown.replace(" ", "\n"), ""))
     found = systemd.Systemd(Mock(unit="orders", manager_user="", manager_command=[]), Processes()).state(None)
-    assert (found.restarts, found.ended.words if found.ended else "", found.coming) == (4, ended, True)
+    assert (found.restarts, found.coming) == (4, True) and (found.ended and found.ended.words) == snapshot
 
 
-def test_the_number_that_an_engine_on_another_machine_gives_is_not_believed():
-    with pytest.raises(Refusal, match="another machine"):
-        inspect(of_docker(Status="running", Pid=os.getpid()))
+def test_the_number_that_an_engine_on_another_machine_gives_is_not_believed(snapshot):
+    assert (
+        refused(inspect, of_docker(Status="running", Pid=os.getpid())).found.replace(str(os.getpid()), "PID")
+        == snapshot
+    )
 
 
 def test_an_answer_that_cannot_be_read_is_not_quoted():

@@ -112,13 +112,14 @@ def test_a_container_that_nothing_is_known_to_make_is_refused_if_it_is_not_there
 
 
 @pytest.mark.parametrize(
-    ("command", "do"), [("docker compose up", "name the service's container"), ("docker run --rm image", "--name")]
+    ("command", "do"), [("docker compose up", "atlasdb_service_unit"), ("docker run --rm image", "--name")]
 )
-def test_a_unit_is_refused_if_it_does_not_show_which_container_is_the_service(machine, command, do):
+def test_a_unit_is_refused_if_it_does_not_show_which_container_is_the_service(machine, command, do, snapshot):
     machine.runs(command)
     machine.add("shop-other-1", "other")
     (slip,) = machine.manager("systemd", UNIT).slips()
     assert slip.is_refusal and do in slip.do
+    assert slip.do == snapshot
 
 
 @pytest.mark.parametrize(("name", "is_grave"), [("postgres", True), ("exporter", False)])

@@ -62,4 +62,4 @@ def test_a_file_that_names_no_living_process_names_none(pid_file, text):
     pid_file.write_text(text)
     state = state_of([str(pid_file), str(pid_file) + ".gone"], "/opt/orders", Host(1000, 10, True), None)
     assert state.main == set()
-    assert "no file" in state.words
+    assert f"{pid_file}.gone" in state.words

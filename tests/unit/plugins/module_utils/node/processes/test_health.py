@@ -7,6 +7,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import http.client
+import re
 import socket
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -59,33 +60,36 @@ def serve():
 @pytest.mark.parametrize("status", [200, 204, 304, 500])
 def test_only_200_is_well(serve, status):
     url = f"{serve({'/health': status}).url}/health"
-    assert health(f"{url}?deep=1") == {"ok": status == 200, "detail": f"{url}: status {status}", "status": status}
+    found = health(f"{url}?deep=1")
+    assert re.fullmatch(rf"{url}: \D*{status}", found.pop("detail"))
+    assert found == {"ok": status == 200, "status": status}
 
 
 def test_a_redirect_on_the_same_host_is_followed_with_the_login(serve):
     admin = serve({"/moved": "guarded?token=s3cret"})
     found = Health(f"{serve({'/': f'{admin.url}/moved'}).url}/", login=LOGIN).ask()
-    assert found["ok"] and found["detail"].endswith(f"status 301 to {admin.url}/guarded, then status 200")
+    assert found["ok"] and re.search(rf" 301 .*{admin.url}/guarded, \D*200$", found["detail"])
 
 
-@pytest.mark.parametrize(("target", "said"), [("/login", "is a login page"), ("/", "more than 5 times")])
-def test_a_redirect_to_a_login_page_or_in_a_circle_is_not_well(serve, target, said):
-    found = health(serve({"/": target, "/login": 200}).url)
-    assert not found["ok"] and "status 301" in found["detail"] and said in found["detail"]
+@pytest.mark.parametrize("target", ["/login", "/"])
+def test_a_redirect_to_a_login_page_or_in_a_circle_is_not_well(serve, target, snapshot):
+    url = serve({"/": target, "/login": 200}).url
+    found = health(url)
+    assert not found["ok"] and found["detail"].replace(url, "URL") == snapshot
 
 
 def test_a_redirect_to_another_host_is_not_followed(serve):
     other = serve({"/": 200}, "127.0.0.2")
     found = Health(serve({"/": f"{other.url}/"}).url, headers={"X-Token": "s3cret"}).ask()
-    assert not found["ok"] and found["detail"].endswith(f"status 301 to {other.url}/, which is on another host")
+    assert not found["ok"] and re.search(f" 301 .*{other.url}/", found["detail"])
     assert not other.heard
 
 
-def test_a_login_may_be_a_header_or_stand_in_the_url(serve):
+def test_a_login_may_be_a_header_or_stand_in_the_url(serve, snapshot):
     url = f"{serve({}).url}/guarded"
-    assert health(url)["detail"] == f"{url}: status 401: it may want a login"
+    assert health(url)["detail"].replace(url, "URL") == snapshot
     assert Health(url, headers={"Authorization": BASIC}).ask()["ok"]
-    assert health(url.replace("//", "//monitor:s3cret%2F%C3%BC@"))["detail"] == f"{url}: status 200"
+    assert re.fullmatch(rf"{url}: \D*200", health(url.replace("//", "//monitor:s3cret%2F%C3%BC@"))["detail"])
 
 
 @pytest.mark.parametrize("status", [401, 403])
@@ -98,7 +102,7 @@ def test_a_refused_login_is_sent_again_at_the_end_and_before_only_if_it_was_righ
     asking = Health(server.url, login=LOGIN)
     for now in range(400):
         answer = asking.ask(now >= 300, was_accepted)
-        assert answer["login_refused"] and f"status {status}" in answer["detail"]
+        assert answer["login_refused"] and f" {status}" in answer["detail"]
         heard_at += [now] * (len(server.heard) - len(heard_at))
     assert heard_at == sent
 
@@ -113,7 +117,7 @@ def test_an_answer_that_does_not_come_in_time_names_the_limit():
 def test_a_limit_that_no_socket_takes_is_refused(seconds):
     options = {"manager": "sls", "unit": "/o", "ports": [], "health_timeout": seconds}
     empty = ("pid_file", "health_url", "stop_timeout", "start_timeout", "stop_kill", "start_command", "stop_command")
-    with pytest.raises(Refusal, match="Set atlasdb_health_timeout"):
+    with pytest.raises(Refusal, match="atlasdb_health_timeout"):
         Service.from_options("orders", {**dict.fromkeys(empty), **options})
 
 
@@ -122,7 +126,7 @@ def test_a_header_that_is_not_valid_is_not_told(serve):
     assert not found["ok"] and "s3cret" not in found["detail"]
 
 
-def test_a_certificate_is_checked_if_its_authority_is_named_and_no_login_leaves_tls(serve, tmp_path):
+def test_a_certificate_is_checked_if_its_authority_is_named_and_no_login_leaves_tls(serve, tmp_path, snapshot):
     for name in ("ours", "theirs"):
         (tmp_path / name / "tls").mkdir(parents=True)
         for file, content in certificates.make(("127.0.0.9",)).items():
@@ -136,9 +140,10 @@ def test_a_certificate_is_checked_if_its_authority_is_named_and_no_login_leaves_
 
     assert "certificate verify failed" in detail(f"{server.url}/guarded", theirs) and not server.heard
     assert "mismatch" in detail(f"{misnamed.url}/guarded", ours) and not misnamed.heard
-    assert "/no/ca.pem cannot be read" in detail(server.url, "/no/ca.pem")
-    assert all(detail(f"{server.url}/guarded", ca_path).endswith("status 200") for ca_path in (ours, ""))
-    assert "without TLS" in detail(server.url, ours) and not plain.heard
+    assert "/no/ca.pem" in detail(server.url, "/no/ca.pem")
+    assert all(detail(f"{server.url}/guarded", ca_path).endswith(" 200") for ca_path in (ours, ""))
+    assert detail(server.url, ours).replace(server.url, "TLS").replace(plain.url, "PLAIN") == snapshot
+    assert not plain.heard
 
 
 def test_an_address_of_ipv6_is_asked_with_its_port_or_the_usual_one(serve, monkeypatch):

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 
 import pytest
@@ -43,6 +44,11 @@ def test_a_process_that_is_only_connected_or_works_there_must_be_the_one_that_th
     assert host.proved([{"pid": OWN, "start": 100}]) == [OWN]
 
 
+def said(host, refusal):
+    """What the refusal has found, without what changes from run to run."""
+    return re.sub(rf"\b{os.getpid()}\b", "PID", refusal.found.replace(str(host.folder), "DIR"))
+
+
 def test_a_connection_that_the_service_closes_while_it_is_probed_is_not_another_processes(host):
     host.start(OWN, has=(LISTENING, CONNECTED))
     probe = host.node().probe
@@ -64,13 +70,13 @@ def test_a_process_with_the_arguments_and_the_user_of_one_that_was_proved_at_the
     assert host.proved(commands=commands) == []
 
 
-def test_a_wrapper_is_the_parent_of_the_service_and_of_nothing_else(host):
+def test_a_wrapper_is_the_parent_of_the_service_and_of_nothing_else(host, snapshot):
     host.names(WRAPPER)
     host.start(WRAPPER, "sh")
     host.start(OWN, has=(LISTENING,), parent=WRAPPER)
     assert host.proved() == [OWN, WRAPPER]
     host.start(OTHER, "rotatelogs", parent=WRAPPER)
-    assert f"has also started process {OTHER}" in host.refuses_the_hold().found
+    assert said(host, host.refuses_the_hold()) == snapshot
     for end in (f"{OWN}/fd/1", f"{OTHER}/fd/0"):
         (host.root / end).symlink_to("pipe:[5]")
     assert host.proved() == [OWN, OTHER, WRAPPER]
@@ -103,7 +109,7 @@ def test_what_a_wrapper_forks_as_it_ends_is_found_if_it_is_the_service_or_starts
 
 
 @pytest.mark.parametrize("who", ["first process", "supervisor", "session"])
-def test_some_processes_are_never_the_services_own_even_with_its_port(host, who):
+def test_some_processes_are_never_the_services_own_even_with_its_port(host, who, snapshot):
     pid = {"first process": 1, "supervisor": OTHER, "session": os.getpid()}[who]
     if who == "supervisor":
         host.start(OTHER, "supervisord")
@@ -111,7 +117,7 @@ def test_some_processes_are_never_the_services_own_even_with_its_port(host, who)
     (host.root / f"{pid}/fd/3").symlink_to(LISTENING)
     host.names(pid)
     refusal = host.refuses_the_hold()
-    assert refusal.code == "probe-blind" and who in refusal.found
+    assert refusal.code == "probe-blind" and said(host, refusal) == snapshot
     assert host.proved() == []
 
 
@@ -147,23 +153,23 @@ def test_a_number_that_has_passed_to_another_process_since_the_look_gets_no_sign
     assert not host.signals
 
 
-def test_a_process_in_doubt_counts_as_alive_and_gets_no_signal(host):
+def test_a_process_in_doubt_counts_as_alive_and_gets_no_signal(host, snapshot):
     host.start(OWN, has=(CONNECTED,))
     refusal = refused(offline.stop_service, host.node(stop_kill=True), host.seen())
-    assert refusal.code == "node-still-running" and f"Process {OWN} got no signal" in refusal.found
+    assert refusal.code == "node-still-running" and refusal.found.rpartition(". ")[2] == snapshot
     assert not host.signals
 
 
-def test_a_stranger_that_the_pid_file_names_after_the_stop_is_no_restart_of_the_service(host):
+def test_a_stranger_that_the_pid_file_names_after_the_stop_is_no_restart_of_the_service(host, snapshot):
     host.start(OWN, has=(LISTENING,))
     host.hold()
     host.end(OWN)
     host.start(OTHER, "billing")
     host.names(OTHER)
-    assert refused(offline.prove, host.node(), None).found.startswith(f"Process {OTHER} of orders")
+    assert said(host, refused(offline.prove, host.node(), None)) == snapshot
 
 
-def test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there(host):
+def test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there(host, snapshot):
     host.start(OWN, "java", str(host.config))
     host.hold()
     (host.folder / "pid").unlink()
@@ -173,16 +179,16 @@ def test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_
     host.start(OWN, "billing", start=200)
     assert [proof["kind"] for proof in offline.prove(host.node(), None)] == ["hold", "process"]
     host.start(OTHER, "java", str(host.config))
-    assert f"has started process {OTHER}." in refused(offline.prove, host.node(), None).found
+    assert said(host, refused(offline.prove, host.node(), None)) == snapshot
 
 
-def test_a_service_that_reads_a_hard_link_is_not_held(host):
+def test_a_service_that_reads_a_hard_link_is_not_held(host, snapshot):
     os.link(host.config, host.folder / "link.yml")
     host.start(OWN, "java", str(host.folder / "link.yml"), has=(LISTENING,))
-    assert "hard link" in host.refuses_the_hold().found
+    assert said(host, host.refuses_the_hold()) == snapshot
 
 
-def test_a_service_with_mounts_of_its_own_is_held_only_if_its_next_start_sees_the_hold(host):
+def test_a_service_with_mounts_of_its_own_is_held_only_if_its_next_start_sees_the_hold(host, snapshot):
     def in_a_container(pid: int, **more) -> None:
         host.start(pid, **more)
         (host.root / f"{pid}/root").unlink()
@@ -192,9 +198,9 @@ def test_a_service_with_mounts_of_its_own_is_held_only_if_its_next_start_sees_th
         (host.root / f"{pid}/mountinfo").write_text("")
 
     in_a_container(OWN, has=(LISTENING,))
-    assert "its own mounts" in host.refuses_the_hold().found
+    assert said(host, host.refuses_the_hold()) == snapshot
     (host.root / f"{OWN}/mountinfo").write_text(f"2 1 8:1 {host.config} /etc/install.yml rw\n")
     in_a_container(OTHER)
-    assert f"process {OTHER} keeps that mount" in host.refuses_the_hold().found
+    assert said(host, host.refuses_the_hold()) == snapshot
     host.end(OTHER)
     host.hold()

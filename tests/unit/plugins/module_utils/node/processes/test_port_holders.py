@@ -44,9 +44,9 @@ def read(host) -> dict:
 def test_a_stranger_on_the_port_is_named_without_its_secrets_and_is_not_asked_for_its_health(stopped, command, shown):
     stopped.start(OTHER, *command.split(), has=(LISTENING,), environment="LICENCE=of-its-environment")
     found = read(stopped)
-    assert f"process {OTHER} ({shown}) " in found["cause"]["line"]
+    assert f" {OTHER} ({shown}) " in found["cause"]["line"]
     assert (found["process"]["running"], found["process"]["lost_ports"]) == (False, [8080])
-    assert not found["health"]["ok"] and "port 8080" in found["health"]["detail"]
+    assert not found["health"]["ok"] and "8080" in found["health"]["detail"]
 
 
 @pytest.mark.parametrize("by", ["store", "child", "configuration", "folder", "command", "supervisor", "container"])

@@ -117,11 +117,13 @@ def test_what_it_wrote_down_since_it_serves_is_no_contradiction_where_timelock_i
 
 
 @pytest.mark.parametrize(("was_to", "refused"), [(True, False), (False, True)])
-def test_a_node_on_timelock_beside_an_active_store_is_stopped_again_only_if_it_was_to_migrate_itself(was_to, refused):
+def test_a_node_on_timelock_beside_an_active_store_is_stopped_again_only_if_it_was_to_migrate_itself(
+    was_to, refused, snapshot
+):
     orders, status = interrupted(was_to)["services"]["orders"], fleet_status(interrupted(was_to))
     assert ("config-mixed-active" in fleets.codes(orders), bool(status["alarming"])) == (refused, refused)
     assert refused or (orders["todo"], orders["nodes_to_stop"]) == ("migrate", ["orders-1", "orders-2", "orders-3"])
-    assert any("Release no held node" in line for line in status["lines"]) == was_to
+    assert status["lines"][2:] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -132,12 +134,12 @@ def test_a_node_on_timelock_beside_an_active_store_is_stopped_again_only_if_it_w
         (("timelock", "held", "held"), (True, True, False)),
     ],
 )
-def test_an_old_process_beside_a_node_that_may_migrate_itself_must_not_be(modes, running):
+def test_an_old_process_beside_a_node_that_may_migrate_itself_must_not_be(modes, running, snapshot):
     planned = interrupted(modes=modes, running=running)
     status = fleet_status(planned)
     assert (status["alarming"], status["services"]["orders"]["do"]) == (["orders"], "see config-mixed-active")
     (refusal,) = planned["services"]["orders"]["refusals"]
-    assert "orders-2" in refusal["found"] and refusal["do"].startswith("Stop it now")
+    assert "orders-2" in refusal["found"] and refusal["do"] == snapshot
     at_it = fleet_status(interrupted(modes=modes, running=running, holder_gone=lambda holder: False))
     assert at_it["alarming"] == []
 
@@ -153,7 +155,7 @@ def test_a_node_that_was_released_beside_one_that_may_migrate_itself_is_told_nei
 
 
 @pytest.mark.parametrize("store", [{"corroboration": [{"source": "punch table", "number": 1_999_999}]}, {}])
-def test_once_a_way_back_has_begun_no_node_may_migrate_itself(store):
+def test_once_a_way_back_has_begun_no_node_may_migrate_itself(store, snapshot):
     """The store is open again, and the run was killed before it wrote that down: all nodes serve on their old files."""
     record = fleets.record(own_migration=True, direction="reverse")
     nodes = fleets.three()
@@ -161,4 +163,4 @@ def test_once_a_way_back_has_begun_no_node_may_migrate_itself(store):
     told = fleets.status(nodes, fleets.store(record=record, **store), asked)
     now = told["services"]["orders"]
     assert (now["state"], told["alarming"], now["codes"]) == ("on the way back", [], ["reverse-unfinished"])
-    assert not any("Release no held node" in line for line in told["lines"])
+    assert told["lines"][2:] == snapshot

@@ -56,25 +56,25 @@ def test_a_rollback_by_hand_that_has_left_the_backup_is_refused(on_record):
 
 
 @pytest.mark.parametrize(
-    ("node", "version", "is_kept_out"),
-    [("timelock down seen", "0.905.0", True), ("timelock", "0.905.0", False), ("timelock down seen", "0.253.1", False)],
+    ("node", "version"),
+    [("timelock down seen", "0.905.0"), ("timelock", "0.905.0"), ("timelock down seen", "0.253.1")],
 )
-def test_a_file_for_timelock_alarms_and_is_called_harmless_only_if_its_start_fails(node, version, is_kept_out):
+def test_a_file_for_timelock_alarms_and_is_called_harmless_only_if_its_start_fails(node, version, snapshot):
     nodes = fleets.nodes("leader", "leader", node)
     for member in nodes:
         member["look"]["config"]["version"] = version
     plan, status = planned(nodes, closed())
     assert status["alarming"] and status["first"]["code"] == "config-mixed-active"
-    assert ("has closed the store" in status["first"]["do"]) == is_kept_out
-    assert ("ignores that" in " ".join(plan["notes"])) == (version == "0.253.1")
+    assert status["first"]["do"] == snapshot
+    assert ("0.253.2" in " ".join(plan["notes"])) == (version == "0.253.1")
 
 
-@pytest.mark.parametrize(("source", "is_kept_out"), [("held", True), ("timelock:orders", False)])
-def test_during_a_migration_it_is_called_harmless_unless_the_run_has_let_a_node_start_there(source, is_kept_out):
+@pytest.mark.parametrize("source", ["held", "timelock:orders"])
+def test_during_a_migration_it_is_called_harmless_unless_the_run_has_let_a_node_start_there(source, snapshot):
     sides = {"nodes": {"orders-1": "held", "orders-2": "held", "orders-3": source}, "epoch": 3, "timeline": 1}
     store = closed(unfinished=True, direction="migrate", sides=sides)
     plan, _status = planned(fleets.nodes("held", "held", "timelock down seen"), store)
-    assert any("has closed the store" in refusal["do"] for refusal in plan["refusals"]) == is_kept_out
+    assert {refusal["code"]: refusal["do"] for refusal in plan["refusals"]} == snapshot
 
 
 @pytest.mark.parametrize("since", SINCE)
@@ -92,10 +92,10 @@ def test_one_that_is_on_record_does_not(since):
 
 
 @pytest.mark.parametrize("node", ["timelock", "timelock down seen"])
-@pytest.mark.parametrize(("obeyed", "is_advised"), [(3, True), (4, False)])
-def test_embedded_files_are_not_advised_if_the_closed_store_is_from_before_a_migration(node, obeyed, is_advised):
+@pytest.mark.parametrize("obeyed", [3, 4])
+def test_embedded_files_are_not_advised_if_the_closed_store_is_from_before_a_migration(node, obeyed, snapshot):
     nodes = fleets.nodes(*[node] * 3)
     for member in nodes:
         member["look"]["probe"]["epoch"] = {"service": "orders", "run_id": "earlier", "epoch": obeyed}
     plan, _status = planned(nodes, closed())
-    assert ("Keep the nodes' embedded files" in " ".join(plan["notes"])) == is_advised
+    assert plan["notes"] == snapshot

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -92,18 +94,18 @@ def test_a_workload_has_no_more_pods_than_its_election_covers(block, facts, forw
 def test_a_stateful_set_that_has_grown_is_told_its_size():
     grown = workload("timelock", config={"leader_block": BY_POD_NAME}, replicas=5)
     (refusal,) = planned(grown, fleets.invalidated(), direction="reverse")["refusals"]
-    assert refusal["do"].startswith("Scale orders-1 to 3,")
+    assert re.search(r"orders-1 \D*3\b", refusal["do"])
 
 
-def test_a_name_that_only_the_pod_knows_is_noted_and_raises_no_alarm():
+def test_a_name_that_only_the_pod_knows_is_noted_and_raises_no_alarm(snapshot):
     service = planned(workload(config={"leader_block": BY_POD_NAME}, replicas=3, ready=3))
     assert service["drifted"] == []
-    assert any(note.startswith("not checked: whether one election covers") for note in service["notes"])
+    assert fleets.notes(service, "unchecked") == snapshot
 
 
 def test_pods_that_each_name_themselves_are_an_alarm():
     (alarm,) = planned(workload(config={"leader_block": ITSELF}, ready=3))["drifted"]
-    assert alarm["code"] == "second-timestamp-service" and alarm["do"].startswith("Scale orders-1 to 1,")
+    assert alarm["code"] == "second-timestamp-service" and re.search(r"orders-1 \D*1\b", alarm["do"])
 
 
 @pytest.mark.parametrize(

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import old_login, shared
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
@@ -34,42 +36,34 @@ def plan(fence, members=None, its_store=None, **more) -> dict:
     return fleets.orders(members, view, fleets.LISTED if view["record"] else None, **more)
 
 
-def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_place():
+def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_place(snapshot):
     made = plan(seen())
     assert (made["todo"], made["fence"], made["refusals"]) == ("migrate", FENCE, [])
     (note,) = made["notes"]
-    assert "orders_2" in note and "backup" in note
+    assert "orders_2" in note and note == snapshot
     assert (plan(None)["todo"], plan(None)["fence"]) == ("migrate", None)
 
 
 @pytest.mark.parametrize(
-    ("fence", "code", "words"),
+    ("fence", "code"),
     [
-        (seen(refusal=NO_FENCE, state=None), "fence-unsupported", "no authorizer"),
-        (seen(untried="127.0.0.2 does not answer."), "fence-login", "127.0.0.2 does not answer"),
-        (seen(new="orders"), "fence-login", "atlasdb_kvs_new_login names orders"),
-        (seen(state=None), "fence-login", "no login orders"),
-        (seen(state={**OLD, "own": True}), "fence-denied", "login orders"),
-        (seen(state={**OLD, "missing_rights": ["ALTER ROLE dba CREATEROLE"]}), "fence-denied", "ALTER ROLE dba"),
-        (seen(state=SHUT), "fence-login", "already disabled"),
-        (seen(state={**OLD, "elsewhere": ["billing"]}), "fence-shared", "billing"),
-        (seen(state={**OLD, "replicas": ["standby-1"]}), "fence-shared", "standby-1"),
-        (seen(trial={"refusal": "wrong password."}), "fence-login", "orders_2 cannot be used: wrong password."),
-        (
-            seen(trial={"identity": fleets.IDENTITY, "missing": ["GRANT orders TO orders_2"]}),
-            "fence-login",
-            "GRANT orders",
-        ),
-        (
-            seen(trial={"identity": {**fleets.IDENTITY, "schema": "other"}, "missing": []}),
-            "fence-login",
-            "schema is other",
-        ),
+        (seen(refusal=NO_FENCE, state=None), "fence-unsupported"),
+        (seen(untried="127.0.0.2 does not answer."), "fence-login"),
+        (seen(new="orders"), "fence-login"),
+        (seen(state=None), "fence-login"),
+        (seen(state={**OLD, "own": True}), "fence-denied"),
+        (seen(state={**OLD, "missing_rights": ["ALTER ROLE dba CREATEROLE"]}), "fence-denied"),
+        (seen(state=SHUT), "fence-login"),
+        (seen(state={**OLD, "elsewhere": ["billing"]}), "fence-shared"),
+        (seen(state={**OLD, "replicas": ["standby-1"]}), "fence-shared"),
+        (seen(trial={"refusal": "wrong password."}), "fence-login"),
+        (seen(trial={"identity": fleets.IDENTITY, "missing": ["GRANT orders TO orders_2"]}), "fence-login"),
+        (seen(trial={"identity": {**fleets.IDENTITY, "schema": "other"}, "missing": []}), "fence-login"),
     ],
 )
-def test_what_speaks_against_it_is_refused_with_what_to_do(fence, code, words):
+def test_what_speaks_against_it_is_refused_with_what_to_do(fence, code, snapshot):
     made = plan(fence)
-    assert codes(made) == [code] and words in made["refusals"][0]["msg"]
+    assert codes(made) == [code] and made["refusals"][0]["msg"] == snapshot
     assert made["fence"] is None
 
 
@@ -112,7 +106,7 @@ def test_the_plan_says_which_sessions_of_no_node_will_be_ended():
     stranger = {"user": "orders", "application": "psql", "address": "10.0.0.66", "port": 1}
     made = plan(seen(), its_store=fleets.store(sessions=[*fleets.store()["sessions"], stranger]))
     assert made["refusals"] == []
-    assert any("1 of orders (psql) from 10.0.0.66" in note for note in made["notes"])
+    assert any(re.search(r"\b1 .*orders \(psql\) .*10\.0\.0\.66", note) for note in made["notes"])
 
 
 def test_an_unfinished_run_goes_on_with_its_own_fence_and_no_other():
@@ -156,10 +150,10 @@ def test_nor_is_one_if_it_or_another_node_cannot_be_read(first, source):
     assert "fence-changed" in codes(plan(seen(), members, fleets.invalidated(record=fleets.record(sides=sides))))
 
 
-def test_a_fence_that_is_down_after_the_handover_is_noted():
+def test_a_fence_that_is_down_after_the_handover_is_noted(snapshot):
     made = plan(seen(new=None, trial=None), nodes("timelock", "orders_2"), DONE)
     assert (made["todo"], made["fence"]) == ("nothing", FENCE), "the way back has to know whom to let in again"
-    assert any("old login orders" in note for note in made["notes"])
+    assert made["notes"] == snapshot
     assert plan(seen(new=None, trial=None, state=SHUT), nodes("timelock", "orders_2"), DONE)["notes"] == []
     unseen = seen(new=None, trial=None, state=None, refusal=NO_FENCE)
     made = plan(unseen, nodes("timelock", "orders_2"), DONE)

@@ -36,25 +36,25 @@ def test_a_plan_is_applied_though_the_bound_has_grown_and_is_stale_for_other_ser
 
 
 @pytest.mark.parametrize(
-    ("nodes", "store", "value"),
+    ("nodes", "store"),
     [
-        ([*fleets.three()[:2], fleets.node(3, look={**fleets.look(3), "digest": "another"})], None, "files"),
-        (fleets.nodes(*["leader shop"] * 3), None, "shop"),
-        (fleets.three(config={"mode": "embedded"}), None, "embedded"),
-        (fleets.three(config={"version": "0.910.0"}), None, "0.910.0"),
-        (fleets.three(migration="automated"), None, "automated"),
-        ([*fleets.three()[:2], fleets.node(3, look={**fleets.look(3), "planned": OTHER_DIFF})], None, "orders-3"),
-        (fleets.three()[::-1], None, "orders-3, orders-2"),
-        (None, fleets.store(bound=1_999_999), "1999999"),
-        (None, fleets.store(identity={**fleets.IDENTITY, "system_identifier": "8"}), "system_identifier"),
-        (None, fleets.store(identity={**fleets.IDENTITY, "position": 999}), "999"),
-        (None, fleets.invalidated(record=fleets.finished()), "invalidated"),
+        ([*fleets.three()[:2], fleets.node(3, look={**fleets.look(3), "digest": "another"})], None),
+        (fleets.nodes(*["leader shop"] * 3), None),
+        (fleets.three(config={"mode": "embedded"}), None),
+        (fleets.three(config={"version": "0.910.0"}), None),
+        (fleets.three(migration="automated"), None),
+        ([*fleets.three()[:2], fleets.node(3, look={**fleets.look(3), "planned": OTHER_DIFF})], None),
+        (fleets.three()[::-1], None),
+        (None, fleets.store(bound=1_999_999)),
+        (None, fleets.store(identity={**fleets.IDENTITY, "system_identifier": "8"})),
+        (None, fleets.store(identity={**fleets.IDENTITY, "position": 999})),
+        (None, fleets.invalidated(record=fleets.finished())),
     ],
 )
-def test_a_plan_is_stale_when_the_service_or_its_store_has_changed(nodes, store, value):
+def test_a_plan_is_stale_when_the_service_or_its_store_has_changed(nodes, store, snapshot):
     planned = plan(nodes, store, fleets.LISTED if store and store["backup"] else None, kept=kept())
     ((code, found),) = refusals(planned)
-    assert planned["refused"] and code == "plan-stale" and value in found
+    assert planned["refused"] and code == "plan-stale" and found == snapshot
 
 
 def with_diff(diff, own_digest=None):
@@ -108,11 +108,11 @@ def test_a_file_that_holds_no_plan_is_stale(content):
     assert [code for code, _found in refusals(planned)] == ["plan-stale"]
 
 
-def test_a_service_that_was_refused_in_the_plan_is_not_migrated_by_it():
+def test_a_service_that_was_refused_in_the_plan_is_not_migrated_by_it(snapshot):
     before = plan(found=fleets.absent())
     assert before["refused"]
     ((code, found),) = refusals(plan(kept=before))
-    assert code == "plan-stale" and "refused" in found
+    assert code == "plan-stale" and found == snapshot
 
 
 def test_a_run_that_goes_on_writes_what_was_read_and_nothing_else():

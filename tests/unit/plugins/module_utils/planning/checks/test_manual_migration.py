@@ -35,14 +35,14 @@ def test_a_backup_in_the_wrong_place_is_refused_by_a_handover_and_not_by_a_repai
     assert codes(service) == []
     assert (service["todo"], service["repairing"]) == ("migrate", "backup")
     assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
-    assert any(note.startswith("accepted unproven (looked)") for note in service["notes"])
+    assert any("looked" in note for note in fleets.notes(service, "accepted"))
     assert codes(plan(misplaced(), mode=mode, repair=True)[0]) == ["proof-missing"], "no probe has seen its nodes"
 
 
-def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used_timelock():
+def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used_timelock(snapshot):
     service, planned = plan(fleets.invalidated())
     assert service["repair"] == "rest" and codes(service) == ["proof-missing", "timelock-behind-backup"]
-    assert "the playbook repair" in service["refusals"][1]["do"]
+    assert service["refusals"][1]["do"] == snapshot
     status = fleet_status(planned)
     assert status["alarming"] == []
     now = status["services"]["orders"]
@@ -200,10 +200,10 @@ def test_a_backup_in_the_wrong_place_amid_a_way_back_or_a_rename_is_brought_back
     assert fleets.orders(nodes, {**after, "record": begun}, fleets.LISTED, **settings)["todo"] == way
 
 
-def test_a_migration_that_was_only_begun_by_hand_is_named_and_goes_on_as_ever():
+def test_a_migration_that_was_only_begun_by_hand_is_named_and_goes_on_as_ever(snapshot):
     service, planned = plan(fleets.store(corroboration=[MANUAL]), running=True)
     assert service["todo"] == "migrate" and service["repair"] is None
-    assert any("abandoned" in note for note in service["notes"])
+    assert service["notes"] == snapshot
     assert fleet_status(planned)["services"]["orders"]["state"] == "embedded"
 
 

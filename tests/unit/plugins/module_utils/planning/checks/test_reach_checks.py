@@ -35,7 +35,7 @@ def test_nodes_that_reach_no_server_are_refused_together_with_the_cause_and_the_
 @pytest.mark.parametrize("last", [None, SLOW])
 def test_while_one_server_may_answer_the_others_are_a_warning(last):
     planned = plan(NO_ROUTE, NO_ROUTE, last)
-    assert planned["todo"] == "migrate" and "orders-2, orders-3 may not get timestamps" in planned["notes"][0]
+    assert planned["todo"] == "migrate" and "orders-2, orders-3" in fleets.notes(planned, "note")[0]
 
 
 def test_what_the_controller_has_met_itself_is_said_once():
@@ -47,8 +47,8 @@ def test_what_the_controller_has_met_itself_is_said_once():
 
 def test_behind_a_proxy_only_the_stores_are_sure():
     planned = plan(*[NO_ROUTE] * 3, detours=["https.proxyHost"])
-    assert planned["todo"] == "migrate" and planned["notes"][-1].startswith("not checked: on orders-2, orders-3")
-    assert "https.proxyHost" in planned["notes"][-1]
+    (note,) = fleets.notes(planned, "unchecked")
+    assert planned["todo"] == "migrate" and "orders-2, orders-3" in note and "https.proxyHost" in note
     assert plan(detours=["https.proxyHost"], findings=[EMPTY])["todo"] == "refused"
 
 
@@ -56,7 +56,7 @@ def test_the_operators_word_turns_all_into_notes():
     planned = plan(findings=[EMPTY], unchecked="a hook brings it")
     warning, unchecked = planned["notes"]
     assert planned["todo"] == "migrate" and "is empty" in warning
-    assert unchecked.startswith("not checked: ") and "a hook brings it" in unchecked
+    assert fleets.notes(planned, "unchecked") == [unchecked] and "a hook brings it" in unchecked
 
 
 def test_a_service_that_no_run_would_start_is_not_refused():
@@ -74,7 +74,7 @@ def test_a_resumed_migration_judges_the_nodes_that_it_would_start_and_not_one_th
     for node in nodes:
         node["look"]["reach"] = {"findings": [EMPTY], "servers": {}, "detours": [], "unchecked": None}
     reasons = fleets.plan(nodes, fleets.invalidated(record=fleets.record()), fleets.LISTED)["reasons"]
-    assert any("config-tls-missing: orders-2, orders-3 would not start" in reason for reason in reasons), reasons
+    assert any("config-tls-missing: orders-2, orders-3 " in reason for reason in reasons), reasons
 
 
 @pytest.mark.parametrize(

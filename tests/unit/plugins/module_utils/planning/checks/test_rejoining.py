@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.checks.test_election_checks import (
@@ -37,17 +39,17 @@ def two_and_a_new_one(first, second):
 
 
 @pytest.mark.parametrize(
-    ("first", "second", "condition"),
+    ("first", "second"),
     [
-        (block(URLS[0], URLS), block(URLS[1], URLS), f"If the address of orders-3 is not {URLS[2]}, shut"),
-        (block(LOCAL[0], LOCAL), block(LOCAL[1], LOCAL), f"If the address of orders-3 is not {LOCAL[2]}, shut"),
-        (block("${1}", URLS), block("${1}", URLS), "If the others' leaders lack the address of orders-3, or another"),
+        (block(URLS[0], URLS), block(URLS[1], URLS)),
+        (block(LOCAL[0], LOCAL), block(LOCAL[1], LOCAL)),
+        (block("${1}", URLS), block("${1}", URLS)),
     ],
     ids=["plain", "on one machine", "placeholder"],
 )
-def test_a_file_is_copied_only_on_the_condition_that_the_node_has_a_place_of_its_own(first, second, condition):
+def test_a_file_is_copied_only_on_the_condition_that_the_node_has_a_place_of_its_own(first, second, snapshot):
     advice = roll_back(two_and_a_new_one(first, second))["nodes_left_out"]["orders-3"]["do"]
-    assert condition in advice.partition("Otherwise")[0] and "configuration files" in advice.partition("Otherwise")[2]
+    assert advice == snapshot
 
 
 @pytest.mark.parametrize(
@@ -59,9 +61,9 @@ def test_a_file_is_copied_only_on_the_condition_that_the_node_has_a_place_of_its
     ],
     ids=["no place", "each calls itself localhost", "one is localhost to all"],
 )
-def test_no_file_is_copied_whose_leader_block_would_not_fit_the_node(first, second):
+def test_no_file_is_copied_whose_leader_block_would_not_fit_the_node(first, second, snapshot):
     advice = roll_back(two_and_a_new_one(first, second))["nodes_left_out"]["orders-3"]["do"]
-    assert "Shut orders-3 down for good" in advice and "configuration files" not in advice
+    assert advice == snapshot
 
 
 def as_workloads(made):
@@ -71,20 +73,22 @@ def as_workloads(made):
     return made
 
 
-def test_a_workload_that_a_rollback_leaves_held_is_deleted_and_the_others_then_roll_back():
+def test_a_workload_that_a_rollback_leaves_held_is_deleted_and_the_others_then_roll_back(snapshot):
     made = as_workloads(two_and_a_new_one(block(URLS[0], URLS[:2]), block(URLS[1], URLS[:2])))
     before = roll_back(made)
     advice = before["nodes_left_out"]["orders-3"]["do"]
     assert before["nodes_staying_down"] == ["orders-3"] and ".timelock-held" not in advice
-    after = roll_back([node for node in made if f"Delete the workload {node['name']}," not in advice])
+    assert advice == snapshot
+    after = roll_back(made[:2])
     assert (after["todo"], after["nodes"], after["nodes_staying_down"]) == ("reverse", ["orders-1", "orders-2"], [])
 
 
-def test_of_workloads_that_are_too_few_with_a_former_file_one_without_it_is_kept_and_rolls_back():
+def test_of_workloads_that_are_too_few_with_a_former_file_one_without_it_is_kept_and_rolls_back(snapshot):
     made = as_workloads(two_and_a_new_one(block(URLS[0], URLS), block(URLS[1], URLS)))
     made[0]["look"]["config"].update(former=False, leader_block=None, quorum=1)
     [advice] = {refusal["do"] for refusal in roll_back(made)["refusals"]}
-    after = roll_back([node for node in made if f"Remove all workloads but {node['name']} " in advice])
+    assert advice == snapshot
+    after = roll_back([node for node in made if node["name"] in advice])
     assert (after["todo"], after["nodes"], after["nodes_staying_down"]) == ("reverse", ["orders-1"], [])
 
 
@@ -94,7 +98,7 @@ def test_a_workload_that_was_created_on_timelock_is_scaled_as_told_and_rolls_bac
         return planned(node, fleets.invalidated(), direction="reverse")
 
     [refusal] = roll_back_with(3)["refusals"]
-    told = int(refusal["do"].removeprefix("Scale orders-1 to ").partition(",")[0])
+    told = int(re.search(r"orders-1 \D*(\d+)", refusal["do"])[1])
     assert roll_back_with(told)["todo"] == "reverse"
 
 
@@ -107,7 +111,7 @@ def test_an_abort_leaves_no_held_workload_down():
 
 
 @pytest.mark.parametrize("place", range(4))
-def test_a_node_that_leads_itself_is_the_one_to_leave_wherever_the_inventory_lists_it(place):
+def test_a_node_that_leads_itself_is_the_one_to_leave_wherever_the_inventory_lists_it(place, snapshot):
     made = fleets.of_modes(*["timelock"] * 4)
     lone = made[place]
     own = f"http://{lone['name']}:1"
@@ -116,7 +120,7 @@ def test_a_node_that_leads_itself_is_the_one_to_leave_wherever_the_inventory_lis
     for node, url in zip((node for node in made if node is not lone), urls, strict=True):
         node["look"]["config"].update(leader_block=block(url, urls), quorum=2)
     [advice] = [refusal["do"] for refusal in roll_back(made)["refusals"] if refusal["code"] == "reverse-multi-node"]
-    assert advice.startswith(f"Shut {lone['name']} down for good")
+    assert re.search(r"orders-\d", advice)[0] == lone["name"] and advice == snapshot
 
 
 @pytest.mark.parametrize(("quorum", "down"), [(2, [3]), (0, [3]), (3, [1, 2, 3])])
@@ -130,22 +134,22 @@ def test_nodes_that_would_start_are_said_to_stay_down_only_if_they_are_known_to_
     assert service["nodes_staying_down"] == [f"orders-{number}" for number in down]
 
 
-@pytest.mark.parametrize(("status", "may_shrink"), [(404, False), (503, True)])
-def test_a_node_that_may_serve_with_the_votes_of_unlisted_ones_is_not_told_to_elect_alone(status, may_shrink):
+@pytest.mark.parametrize("status", [404, 503])
+def test_a_node_that_may_serve_with_the_votes_of_unlisted_ones_is_not_told_to_elect_alone(status, snapshot):
     made = fleets.nodes("leader")
     made[0]["look"]["config"]["quorum"] = 2
     made[0]["look"]["probe"]["health"] = {"ok": False, "detail": "It fails.", "status": status}
     made[0]["look"]["probe"]["process"]["listening_anywhere"] = True
     refusals = fleets.orders(made, playing=["orders-1"])["refusals"]
-    assert any("an election of their own" in refusal["do"] for refusal in refusals) == may_shrink
+    assert {refusal["code"]: refusal["do"] for refusal in refusals} == snapshot
 
 
-def test_a_workload_with_too_few_pods_for_an_election_is_migrated_once_the_missing_ones_are_deployed():
+def test_a_workload_with_too_few_pods_for_an_election_is_migrated_once_the_missing_ones_are_deployed(snapshot):
     def migrate_with(replicas):
         node = workload(config={"quorum": 2}, replicas=replicas, ready=replicas if replicas > 1 else 0)
         node["look"]["config"]["shared"]["leader_count"] = 3
         node["look"]["probe"]["health"] = {"ok": replicas > 1, "detail": "no quorum"}
         return planned(node)
 
-    assert any(refusal["do"].startswith("Deploy the missing replicas") for refusal in migrate_with(1)["refusals"])
+    assert {refusal["code"]: refusal["do"] for refusal in migrate_with(1)["refusals"]} == snapshot
     assert migrate_with(3)["todo"] == "migrate"

@@ -18,7 +18,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface 
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-BEFOREHAND = "the run is not refused, but fix this first: if the start on TimeLock fails, the run rolls back."
 FINDINGS = [
     Finding("kvs-standby-away", "Any.", "Do.", concerns=ANY_RUN),
     Finding("kvs-published", "Back.", "Do.", concerns=WAY_BACK),
@@ -27,15 +26,15 @@ FINDINGS = [
 
 
 @pytest.mark.parametrize(
-    ("mode", "direction", "record", "refused", "noted"),
+    ("mode", "direction", "record", "refused"),
     [
-        ("leader", "migrate", None, ["Any."], [f"{BEFOREHAND} Back. Do.", "Store. Do."]),
-        ("timelock", "migrate", None, [], ["Store. Do."]),
-        ("timelock", "reverse", None, ["Any.", "Back."], ["Store. Do."]),
-        ("held", "reverse", fleets.record(), ["Any."], ["Back. Do.", "Store. Do."]),
+        ("leader", "migrate", None, ["Any."]),
+        ("timelock", "migrate", None, []),
+        ("timelock", "reverse", None, ["Any.", "Back."]),
+        ("held", "reverse", fleets.record(), ["Any."]),
     ],
 )
-def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction, record, refused, noted):
+def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction, record, refused, snapshot):
     nodes = fleets.three(mode)
     store = (fleets.store if mode == "leader" else fleets.invalidated)(
         record=record, replication=[finding.as_replication_entry() for finding in FINDINGS]
@@ -43,7 +42,7 @@ def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction,
     timelock = {"refusals": [], "namespaces": [] if mode == "leader" else ["orders"]}
     plan = fleets.orders(nodes, store, timelock, direction=direction)
     assert [one["found"] for one in plan["refusals"] if one["do"] == "Do."] == refused
-    assert [note for note in plan["notes"] if note.endswith(" Do.")] == noted
+    assert [note for note in plan["notes"] if note.endswith(" Do.")] == snapshot
 
 
 @pytest.mark.parametrize(("direction", "is_noted"), [("reverse", True), ("rename", False), ("migrate", False)])

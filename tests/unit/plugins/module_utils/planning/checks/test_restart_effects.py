@@ -21,9 +21,9 @@ def plan(probe, store=None, **asked):
 
 
 @pytest.mark.parametrize("sign", [OTHER_FILE, REWRITTEN])
-def test_a_node_that_may_not_read_the_runs_file_can_be_rehearsed_and_not_migrated(sign):
+def test_a_node_that_may_not_read_the_runs_file_can_be_rehearsed_and_not_migrated(sign, snapshot):
     (refusal,) = plan(sign)["refusals"]
-    assert refusal["code"] == "proof-missing" and "orders-2" in refusal["found"] and "rehearse" in refusal["do"]
+    assert refusal["code"] == "proof-missing" and "orders-2" in refusal["found"] and refusal["do"] == snapshot
     assert plan(sign, rehearsal="whole")["todo"] == "rehearse"
     assert plan(sign, accept_unproven="the script was read")["todo"] == "migrate"
 
@@ -36,7 +36,7 @@ def test_a_rehearsal_settles_that_a_start_makes_its_file_from_the_held_one():
 def test_a_setting_that_a_restart_would_lose_needs_the_operators_word():
     lost = {"not_carried": ["its capabilities"]}
     (refusal,) = plan(lost)["refusals"]
-    assert "orders-2 the service would restart without its capabilities" in refusal["found"]
+    assert "orders-2" in refusal["found"] and "its capabilities" in refusal["found"]
     assert plan(lost, accept_start_risk="the script sets them")["todo"] == "migrate"
 
 

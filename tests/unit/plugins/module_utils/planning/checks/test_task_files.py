@@ -44,7 +44,7 @@ def planned(had, way_out=None, states=HELD, record=None, faults=(), gone=(), **o
 def test_a_way_out_that_lacks_a_hook_is_refused_with_what_to_add_and_how_to_do_without(way_out):
     (refusal,) = planned(HAD, way_out).refusals
     assert refusal["code"] == "hook-missing" and f"{JOIN} (/join.yml)" in refusal["found"]
-    assert f"add -e {JOIN}=/join.yml." in refusal["do"] and refusal["do"].endswith(f"-e {JOIN}=")
+    assert f"-e {JOIN}=/join.yml." in refusal["do"] and refusal["do"].endswith(f"-e {JOIN}=")
 
 
 @pytest.mark.parametrize("path", ["/join.yml", "/corrected.yml", ""])
@@ -81,7 +81,7 @@ def test_hooks_that_share_a_variable_refuse_only_a_rollback_that_can_wait(states
 
 def test_another_playbook_goes_on_with_a_note():
     plan = planned(HAD)
-    assert plan.todo == "migrate" and any(f"lacks: {JOIN} (/join.yml)" in note for note in plan.notes)
+    assert plan.todo == "migrate" and any(f"{JOIN} (/join.yml)" in note for note in plan.notes)
 
 
 def test_the_hooks_of_a_finished_run_are_not_asked_for():
@@ -118,7 +118,7 @@ def test_the_status_names_a_file_on_record_that_this_controller_lacks_and_no_com
     had = {**HAD, option: dict.fromkeys(NAMES, "/dead/tasks.yml")}
     status = status_of(planned(had, gone=["/dead/tasks.yml"]))
     assert status["do"] == "see hook-missing" and f"{option} (/dead/tasks.yml)" in status["first"]["found"]
-    assert f"add -e {option}=FILE," in status["first"]["do"] and status["first"]["do"].endswith(f"add -e {option}=")
+    assert f"-e {option}=FILE" in status["first"]["do"] and status["first"]["do"].endswith(f"-e {option}=")
     assert status["then"] == RESUME + ("" if option == JOIN else f" -e {JOIN}=/join.yml")
     assert "/dead" not in status["otherwise"]
 

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.versions import installable
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize(
@@ -57,9 +57,8 @@ def test_a_service_on_timelock_is_not_refused_for_the_versions(direction):
     assert "timelock-too-old" not in "".join(planned["reasons"])
 
 
-def test_servers_are_installed_only_by_the_tags_of_atlasdb():
-    with pytest.raises(Refusal, match="the AtlasDB version in the name"):
-        installable("palantir-0.1295.0")
+def test_servers_are_installed_only_by_the_tags_of_atlasdb(snapshot):
+    assert str(refused(installable, "palantir-0.1295.0")) == snapshot
 
 
 MAYBE_OLD = {**fleets.TIMELOCK, "maybe_old": {fleets.SERVERS[1]: "answered 404"}}

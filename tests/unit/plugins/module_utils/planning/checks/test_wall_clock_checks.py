@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -46,35 +48,35 @@ def test_a_service_that_writes_to_its_store_is_planned_without_a_word():
     assert (plan["todo"], plan["refusals"], plan["notes"], plan["use_unseen"]) == ("migrate", [], [], None)
 
 
-def test_a_store_to_which_the_running_service_writes_nothing_is_refused_unless_somebody_vouches_for_it():
+def test_a_store_to_which_the_running_service_writes_nothing_is_refused_unless_somebody_vouches_for_it(snapshot):
     (refusal,) = only(planned(look(punch(60))))["refusals"]
     assert refusal["code"] == "probe-blind"
     assert "public._timestamp" in refusal["found"] and "2026-09-21T13:13:20Z" in refusal["found"]
     (refusal,) = only(planned(look()))["refusals"]
-    assert "orders-3" in refusal["found"] and refusal["found"].endswith("none.")
+    assert "orders-3" in refusal["found"] and refusal["found"] == snapshot
     nodes = [fleets.node(number, accept_unproven="no puncher") for number in (1, 2, 3)]
     vouched = fleets.plan(nodes, fleets.store(punches=look()), fleets.TIMELOCK)
-    assert only(vouched)["todo"] == "migrate" and "accepted unproven (no puncher)" in only(vouched)["notes"][0]
+    assert only(vouched)["todo"] == "migrate" and "no puncher" in fleets.notes(only(vouched), "accepted")[0]
 
 
 @pytest.mark.parametrize(
-    ("seen", "changed", "why"),
+    ("seen", "changed"),
     [
-        (look(), {"config": {"version": "0.158.5"}}, "orders-1 runs with AtlasDB 0.158.5, which may"),
-        (look(), {"config": {"version": ""}}, "orders-3 runs with AtlasDB ?, which may"),
-        (look(), {"config": {"punch_interval": "1e6"}}, "(1e6); orders-3"),
-        (look(), {"config": {"punch_interval": "86400000"}}, "too recently"),
-        (look(), {"up_for": 1}, "too recently"),
-        (look(unread="kvs-denied."), {}, "kvs-denied."),
-        (look(bound_written=NOW - 1441 * MINUTE), {"config": {"version": "0.150.0"}}, "while it is idle"),
+        (look(), {"config": {"version": "0.158.5"}}),
+        (look(), {"config": {"version": ""}}),
+        (look(), {"config": {"punch_interval": "1e6"}}),
+        (look(), {"config": {"punch_interval": "86400000"}}),
+        (look(), {"up_for": 1}),
+        (look(unread="kvs-denied."), {}),
+        (look(bound_written=NOW - 1441 * MINUTE), {"config": {"version": "0.150.0"}}),
     ],
 )  # fmt: skip
-def test_where_nobody_can_tell_it_is_no_refusal_and_stands_among_what_was_not_checked(seen, changed, why):
+def test_where_nobody_can_tell_it_is_no_refusal_and_stands_among_what_was_not_checked(seen, changed, snapshot):
     plan = only(planned(seen, **changed))
     assert (plan["todo"], plan["refusals"]) == ("migrate", [])
     (note,) = plan["notes"]
-    assert note.startswith("not checked: ") and why in note
-    assert why in plan["use_unseen"]
+    assert fleets.notes(plan, "unchecked") == [note] and plan["use_unseen"] in note
+    assert plan["use_unseen"] == snapshot
 
 
 def test_who_cannot_write_a_timestamp_is_not_asked_for_one():
@@ -109,26 +111,27 @@ def test_clients_on_timelock_that_get_smaller_timestamps_than_before_are_an_alar
     plan = planned(seen, "timelock", state="invalidated", bound=None, backup=52_010_001)
     do, alarming, lines = statuses(plan)
     assert (do, alarming) == ("see timestamps-went-back", ["orders"])
-    assert "51900000 at" in lines and "1020000 at 2026-09-21T14:12:20Z" in lines
+    assert "51900000" in lines and re.search(r"1020000 \D*2026-09-21T14:12:20Z", lines)
     assert only(plan)["todo"] == "refused"
 
 
 def test_a_run_that_moved_the_service_by_another_table_is_named():
     do, alarming, lines = statuses(planned(look(punch(1)), "timelock", elsewhere=[MOVED]))
     assert (do, alarming) == ("see timestamps-went-back", ["orders"])
-    assert f"Run {MOVED['run_id']} " in lines and MOVED["table"] in lines
+    assert MOVED["run_id"] in lines and MOVED["table"] in lines
     repaired = planned(look(punch(1)), "timelock", state="invalidated", bound=None, backup=5, elsewhere=[MOVED])
     do, alarming, lines = statuses(repaired)
-    assert alarming == [] and f"note: run {MOVED['run_id']} " in lines
+    assert alarming == [] and any(MOVED["run_id"] in note for note in fleets.notes(only(repaired), "note"))
 
 
-def test_that_timestamps_only_rose_since_before_the_migration_is_said_where_it_was_asked_for():
+def test_that_timestamps_only_rose_since_before_the_migration_is_said_where_it_was_asked_for(snapshot):
     rose = [punch(90, 1_000), punch(60, 2_000), punch(30, 2_000_001), punch(1, 2_000_500)]
     migrated = {"mode": "timelock", "state": "invalidated", "bound": None, "backup": 2_000_000}
     _do, alarming, lines = statuses(planned(look(*rose, hours=2), **migrated))
     assert alarming == []
-    assert "only rose" in lines and "1000 at 2026-09-21T12:43:20Z" in lines and "2000500 at" in lines
-    assert "only rose" not in statuses(planned(look(*rose), **migrated))[2]
+    assert re.search(r"\b1000 \D*2026-09-21T12:43:20Z", lines) and "2000500" in lines
+    assert only(planned(look(*rose, hours=2), **migrated))["notes"] == snapshot
+    assert only(planned(look(*rose), **migrated))["notes"] == []
 
 
 def test_a_fall_that_is_over_is_found_where_it_was_asked_for_whatever_the_controllers_clock_says():
@@ -136,7 +139,7 @@ def test_a_fall_that_is_over_is_found_where_it_was_asked_for_whatever_the_contro
     migrated = {"mode": "timelock", "state": "invalidated", "bound": None, "backup": 900}
     assert statuses(planned(look(*fell), **migrated))[1] == []
     do, alarming, lines = statuses(planned(look(*fell, hours=2), **migrated))
-    assert (do, alarming) == ("see timestamps-went-back", ["orders"]) and "timestamp 9000 at" in lines
+    assert (do, alarming) == ("see timestamps-went-back", ["orders"]) and " 9000 " in lines
     for off in (-2 * HOUR, 2 * HOUR):
         _do, alarming, _lines = statuses(planned(look(*fell, hours=2, now=NOW + off), **migrated))
         assert alarming == ["orders"]

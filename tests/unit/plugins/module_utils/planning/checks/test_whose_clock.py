@@ -78,10 +78,10 @@ def test_a_step_of_the_clock_at_the_handover_is_no_fall(nodes, timelock):
                 assert codes(planned(store, (nodes,), told, ago, hours)) == [], (ago, hours, told)
 
 
-def test_nor_is_it_one_after_the_clock_was_set_right():
+def test_nor_is_it_one_after_the_clock_was_set_right(snapshot):
     store = Punched().write(400, 100, 0, 1000).write(100, 50, -20, TS + 1).write(50, 0, 0, TS + 90_000)
     plan = planned(store, (0,), 0, 100, hours=6)
-    assert codes(plan) == [] and "only rose" in plan["services"]["orders"]["notes"][0]
+    assert codes(plan) == [] and plan["services"]["orders"]["notes"] == snapshot
 
 
 @pytest.mark.parametrize(("nodes", "timelock"), CLOCKS)
@@ -129,9 +129,9 @@ def test_nodes_with_a_leader_block_are_seen_by_the_clock_of_whichever_leads_and_
     assert codes(plan) == [] and plan["services"]["orders"]["use_unseen"] is None
 
 
-@pytest.mark.parametrize(("ahead", "words"), [(-20, "20 min behind"), (90, "90 min ahead of"), (0, None)])
-def test_the_plan_names_a_timelock_whose_clock_is_far_off(ahead, words):
+@pytest.mark.parametrize("ahead", [-20, 90, 0])
+def test_the_plan_names_a_timelock_whose_clock_is_far_off(ahead, snapshot):
     plan = planned(Punched().write(30, 0, 0, 1000), (0,), ahead, DAY, mode="leader")
-    said = [line for line in fleet_status(plan)["lines"] if "the clock of" in line]
+    said = [line for line in fleet_status(plan)["lines"] if fleets.SERVERS[0] in line]
     assert plan["services"]["orders"]["todo"] == "migrate"
-    assert [f"the clock of {fleets.SERVERS[0]} is {words} the" in line for line in said] == ([True] if words else [])
+    assert len(said) == bool(ahead) and said == snapshot

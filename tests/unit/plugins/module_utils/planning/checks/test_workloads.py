@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import diff_to_show
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
@@ -75,7 +77,7 @@ def test_a_lone_pod_that_a_rollout_would_double_is_warned_of_and_a_refusal_asks_
     assert plan["todo"] == "migrate" and any("Recreate" in note for note in plan["notes"]) == can_surge
     node["look"]["problems"] = [{"code": "config-tls-missing", "found": "There is no trust store."}]
     (refusal,) = planned(node)["refusals"]
-    assert ("deployment/orders the strategy Recreate" in refusal["do"]) == can_surge
+    assert bool(re.search("deployment/orders .*Recreate", refusal["do"])) == can_surge
 
 
 @pytest.mark.parametrize(("begun", "codes"), [(None, ["workload-rollout"]), (fleets.SERVERS, [])])
@@ -86,8 +88,8 @@ def test_a_rollout_that_a_new_list_has_left_does_not_keep_the_next_run_from_endi
     assert refusals(node, store, direction="new list") == codes
 
 
-def test_the_plan_says_that_pods_start_in_order():
-    assert any("3 pods" in note and "one by one" in note for note in planned(workload(starts_in_turn=True))["notes"])
+def test_the_plan_says_that_pods_start_in_order(snapshot):
+    assert planned(workload(starts_in_turn=True))["notes"] == snapshot
 
 
 def test_a_rolling_rehearsal_is_refused_by_name():
@@ -112,7 +114,7 @@ def test_several_replicas_roll_back_only_to_a_leader_block(replicas, leaders, co
 def test_a_workload_whose_client_runs_only_one_embedded_node_is_told_to_scale_down():
     config = {"version": "0.910.0", "leaders_back": None}
     service = planned(workload("timelock", config=config), fleets.invalidated(), direction="reverse")
-    assert "Scale orders-1 to 1" in service["refusals"][0]["do"]
+    assert re.search(r"orders-1 \D*1\b", service["refusals"][0]["do"])
     assert refusals(workload("timelock", config=config, replicas=1), fleets.invalidated(), direction="reverse") == []
 
 
@@ -134,9 +136,9 @@ def test_two_embedded_pods_without_a_leader_block_are_an_alarm(mode, ready, alar
     assert [one["code"] for one in drifted] == ["second-timestamp-service"] * alarms
 
 
-def test_a_pod_that_still_ends_beside_its_successor_is_an_alarm_and_nothing_is_to_be_scaled():
+def test_a_pod_that_still_ends_beside_its_successor_is_an_alarm_and_nothing_is_to_be_scaled(snapshot):
     (alarm,) = planned(workload("embedded", replicas=1, ready=1, ending=["pod/a"]))["drifted"]
-    assert alarm["code"] == "second-timestamp-service" and "Wait" in alarm["do"] and "Scale" not in alarm["do"]
+    assert alarm["code"] == "second-timestamp-service" and alarm["do"] == snapshot
 
 
 def test_of_a_secret_only_the_changed_lines_are_shown():
@@ -186,9 +188,9 @@ ENDED = fleets.record(nodes=["orders-1"], unfinished=False, holder=None, outcome
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
-def test_a_hold_that_a_finished_run_has_left_is_named_and_released(way_out):
+def test_a_hold_that_a_finished_run_has_left_is_named_and_released(way_out, snapshot):
     plan = planned(held(), fleets.store(record=ENDED, sessions=[]))
-    assert "run earlier, which has ended" in plan["refusals"][0]["found"]
+    assert plan["refusals"][0]["found"] == snapshot
     assert plan["next"]["do"].startswith("resume.yml") and not plan["next"]["refusals"]
     assert take(way_out, held(), ENDED)["todo"] == "put back"
 

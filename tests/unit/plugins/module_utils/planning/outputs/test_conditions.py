@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from hypothesis import given, strategies as st
@@ -37,34 +39,35 @@ def test_a_node_is_starting_within_its_timeout_and_nothing_is_to_be_typed_for_it
     now, text = status(f"{mode} sick", age, process=ports, timeout=timeout)
     if age <= timeout:
         assert (now["conditions"], now["do"], now["then"]) == ({"orders-2": "starting"}, "wait", None)
-        assert "orders-2: starting since 11:" in text and "type:" not in text and "not serving" not in text
+        assert re.search(r"orders-2\b.* 11:\d\d", text) and ".yml" not in text
     else:
-        assert now["conditions"] == {"orders-2": "hung"} and "orders-2 is hung" in text and now["do"] != "wait"
+        assert now["conditions"] == {"orders-2": "hung"} and now["do"] != "wait"
 
 
 @pytest.mark.parametrize(
-    ("second", "facts", "condition", "do", "words"),
+    ("second", "facts", "condition", "do"),
     [
-        ("timelock", {}, None, "nothing", ""),
-        ("timelock", {"restarts": 7}, "restarting", "see the log", "restarted 7 times"),
-        ("timelock", {"restarts": 1}, "restarted", "nothing", "restarted once"),
-        ("timelock", {"restarts": 2, "age": 900, "restarted_at": fleets.CLOCK - 3}, "restarting", "see the log", "3 s"),
-        ("timelock", {"restarts": 7, "age": 9000}, None, "nothing", ""),
-        ("timelock sick", {"restarts": 1}, "starting", "wait", "starting since 11:59:55 UTC"),
-        ("timelock sick", {"restarts": 2}, "restarting", START, "is in a crash loop"),
-        ("timelock down", {"restarts": 2, "coming": True}, "restarting", START, "restarts it"),
-        ("timelock down", {"coming": True}, "starting", "wait", "about to start it"),
-        ("timelock down", {"restarts": 5}, "dead", START, "orders-2: down"),
-        ("timelock sick", {"process": {"suspended": [7]}}, "hung", None, "its process is suspended"),
-        ("timelock sick", {"age": 900, "health": {"ok": False, "detail": "", "status": 500}}, "unhealthy", START, ""),
-        ("timelock sick", {"age": 900, "health": {"ok": False, "detail": "", "timeout": 5}}, "hung", START, "in 5 s ("),
-        ("timelock sick", {"third": "timelock down"}, "starting", START, "starting since"),
+        ("timelock", {}, None, "nothing"),
+        ("timelock", {"restarts": 7}, "restarting", "see the log"),
+        ("timelock", {"restarts": 1}, "restarted", "nothing"),
+        ("timelock", {"restarts": 2, "age": 900, "restarted_at": fleets.CLOCK - 3}, "restarting", "see the log"),
+        ("timelock", {"restarts": 7, "age": 9000}, None, "nothing"),
+        ("timelock sick", {"restarts": 1}, "starting", "wait"),
+        ("timelock sick", {"restarts": 2}, "restarting", START),
+        ("timelock down", {"restarts": 2, "coming": True}, "restarting", START),
+        ("timelock down", {"coming": True}, "starting", "wait"),
+        ("timelock down", {"restarts": 5}, "dead", START),
+        ("timelock sick", {"process": {"suspended": [7]}}, "hung", None),
+        ("timelock sick", {"age": 900, "health": {"ok": False, "detail": "", "status": 500}}, "unhealthy", START),
+        ("timelock sick", {"age": 900, "health": {"ok": False, "detail": "", "timeout": 5}}, "hung", START),
+        ("timelock sick", {"third": "timelock down"}, "starting", START),
     ],
 )
-def test_a_node_has_the_condition_that_was_read(second, facts, condition, do, words):
+def test_a_node_has_the_condition_that_was_read(second, facts, condition, do, snapshot):
     now, text = status(second, **facts)
-    assert now["conditions"].get("orders-2") == condition and words in text
-    assert do in (None, now["do"]) and ("type:" in text) == (do in (None, START))
+    assert now["conditions"].get("orders-2") == condition
+    assert [line for line in text.splitlines() if "orders-2" in line and "--limit" not in line] == snapshot
+    assert do in (None, now["do"]) and (".yml" in text) == (do in (None, START))
 
 
 @pytest.mark.parametrize(("served_at", "condition"), [("11:59:58", "hung"), ("11:50:00", "starting")])

@@ -19,11 +19,11 @@ def plan(running=(False, False), spoil=lambda looks: None):
     return {**fleets.plan(nodes, fleets.invalidated(), fleets.LISTED), "run_id": "r"}
 
 
-def test_status_and_verdict_name_the_playbook_that_starts_a_migrated_service():
+def test_status_and_verdict_name_the_playbook_that_starts_a_migrated_service(snapshot):
     status = fleet_status(plan())
-    assert "migrated, down" in status["lines"][1] and status["services"]["orders"]["do"] == START
+    assert status["lines"][1] == snapshot and status["services"]["orders"]["do"] == START
     lines = verdict(plan(), {"orders": {}}, {}, False)["lines"]
-    assert "is down" in lines[0] and lines[2].endswith(START)
+    assert lines[0] == snapshot and lines[2].endswith(START)
 
 
 def test_a_service_is_not_called_down_while_a_node_serves_or_may():

@@ -84,25 +84,25 @@ def started(seconds_ago):
 
 
 @pytest.mark.parametrize(
-    ("state", "spoil", "words"),
+    ("state", "spoil"),
     [
-        ("leader", probe(), "serving"),
-        ("timelock", probe(), "serving on TimeLock"),
-        ("timelock", lambda look: look["probe"]["process"].update(older_than_file=True), "serving"),
-        ("timelock sick", probe(), "running, but not serving"),
-        ("timelock down", probe(), "down"),
-        ("timelock down", probe(health={"ok": True}), "could not be read"),
-        ("timelock", dict.clear, "could not be read"),
-        ("held", probe(), "down, and held"),
-        ("held", lambda look: look.pop("config"), "down, and held"),
-        ("held", lambda look: look["probe"]["process"].update(running=True), "running, but held"),
-        ("held", probe(hold_intact=False), "configuration rewritten by somebody else, and down"),
+        ("leader", probe()),
+        ("timelock", probe()),
+        ("timelock", lambda look: look["probe"]["process"].update(older_than_file=True)),
+        ("timelock sick", probe()),
+        ("timelock down", probe()),
+        ("timelock down", probe(health={"ok": True})),
+        ("timelock", dict.clear),
+        ("held", probe()),
+        ("held", lambda look: look.pop("config")),
+        ("held", lambda look: look["probe"]["process"].update(running=True)),
+        ("held", probe(hold_intact=False)),
     ],
 )
-def test_a_node_is_called_what_it_was_read_to_be(state, spoil, words):
+def test_a_node_is_called_what_it_was_read_to_be(state, spoil, snapshot):
     (node,) = fleets.nodes(state)
     spoil(node["look"])
-    assert NodeState.from_node(Node.of(node)).description == words
+    assert NodeState.from_node(Node.of(node)).description == snapshot
 
 
 @pytest.mark.parametrize(
@@ -132,36 +132,34 @@ def test_a_service_is_migrated_if_it_is_read_so_and_a_short_watch_is_told(after,
     end = told["services"]["orders"]
     assert (end["outcome"], len(end["serving"]), end["watched_seconds"]) == ("migrated", 3, watched)
     assert (told["not_migrated"], told["last_screen"]) == ([], [])
-    assert any("watched for only 4 s" in line for line in told["lines"]) == bool(watched)
+    assert any(" 4 s" in line for line in told["lines"]) == bool(watched)
 
 
 @pytest.mark.parametrize(
-    ("reading", "code", "headline"),
+    ("reading", "code"),
     [
-        ((("timelock down",) * 3, MIGRATED), "node-unhealthy", "orders is down."),
-        ((("timelock", "timelock sick", "timelock"), MIGRATED), "node-unhealthy", "orders is up on 2 of 3 nodes."),
-        ((ON_TIMELOCK, MIGRATED, STEADY, started(5)), "node-unhealthy", "orders is up."),
-        ((ON_TIMELOCK, MIGRATED, STEADY, dict.clear), "node-lost", "orders is up on 2 of 3 nodes."),
-        ((("timelock", "leader", "timelock"), MIGRATED), "node-on-old-service", "orders is up."),
-        ((ON_TIMELOCK, fleets.NO_STORE), "kvs-unreachable", "orders is up."),
-        ((LEADERS, EMBEDDED), "config-drifted", "orders is up."),
-        (None, "node-lost", "orders could not be read at the end."),
+        ((("timelock down",) * 3, MIGRATED), "node-unhealthy"),
+        ((("timelock", "timelock sick", "timelock"), MIGRATED), "node-unhealthy"),
+        ((ON_TIMELOCK, MIGRATED, STEADY, started(5)), "node-unhealthy"),
+        ((ON_TIMELOCK, MIGRATED, STEADY, dict.clear), "node-lost"),
+        ((("timelock", "leader", "timelock"), MIGRATED), "node-on-old-service"),
+        ((ON_TIMELOCK, fleets.NO_STORE), "kvs-unreachable"),
+        ((LEADERS, EMBEDDED), "config-drifted"),
+        (None, "node-lost"),
     ],
 )
-def test_a_service_whose_steps_have_all_passed_has_failed_if_it_is_read_otherwise(reading, code, headline):
+def test_a_service_whose_steps_have_all_passed_has_failed_if_it_is_read_otherwise(reading, code, snapshot):
     now = reading and read(*reading)
     told = ended(DONE, now)
     end = told["services"]["orders"]
     assert (end["outcome"], end["failure"]["code"], told["not_migrated"]) == ("failed", code, ["orders"])
-    assert told["last_screen"][0].startswith(headline)
+    assert told["last_screen"][0] == snapshot
     assert end["now"] == (now and status_of(ServicePlan.from_result(now)))
 
 
-@pytest.mark.parametrize(
-    ("second", "left"), [("leader", "restored: the service runs as before"), ("leader down", "restored")]
-)
-def test_a_service_that_was_put_back_runs_as_before_only_if_it_is_read_so(second, left):
-    assert ended(PUT_BACK, read(("leader", second, "leader"), EMBEDDED))["services"]["orders"]["left"] == left
+@pytest.mark.parametrize("second", ["leader", "leader down"])
+def test_a_service_that_was_put_back_runs_as_before_only_if_it_is_read_so(second, snapshot):
+    assert ended(PUT_BACK, read(("leader", second, "leader"), EMBEDDED))["services"]["orders"]["left"] == snapshot
 
 
 def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report_has_the_evidence():
@@ -173,10 +171,10 @@ def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report
     end = told["services"]["orders"]
     assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})
     assert "Main.java" not in " ".join(screen)
-    assert end["other_command"] == {"purpose": screen[-2].removesuffix(", type:"), "command": screen[-1]}
+    assert end["other_command"]["command"] == screen[-1] and screen[-2].startswith(end["other_command"]["purpose"])
 
 
-def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_and_where_to_read_on():
+def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_and_where_to_read_on(snapshot):
     before, up, down = read(LEADERS, EMBEDDED), read(LEADERS, EMBEDDED), read(("leader down",) * 3, EMBEDDED)
     failed = {f"s{number}": down if number >= 30 else up for number in range(40)}
     now = {**failed, "later": up}
@@ -185,10 +183,9 @@ def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_a
     told = verdict(plan, voices, {}, False, now)
     waiting, count, first, *_more = screen = told["last_screen"]
     assert len(screen) <= 23 and len(told["failures"]) == 41
-    assert waiting == "Not begun: later." and first.startswith("s30 is down.")
-    assert count.startswith("40 services have failed, and 10 of them are not fully up.")
+    assert [waiting, count, first] == snapshot
     told = verdict(plan, voices, {}, False, {**now, "s0": None, "s1": read(LEADERS, EMBEDDED, spoil=dict.clear)})
-    assert "10 of them are not fully up. The state of 2 is not known." in told["last_screen"][1]
+    assert told["last_screen"][1] == snapshot
 
 
 WHY = "orders-2: /opt/orders/install.yml cannot be written: No space left on device."
@@ -210,39 +207,38 @@ def test_a_run_that_has_left_a_service_embedded_and_then_lost_a_node_does_not_sa
 
 GUARDED = fleets.invalidated(guarded=True, record=fleets.record(direction="reverse"))
 RENAMING = fleets.invalidated(record=fleets.record(direction="rename", rename_to="shop", renamed_from="orders"))
-ONE_MISSING = "but orders-2 does not serve."
 
 
 @pytest.mark.parametrize(
-    ("todo", "others", "store", "result"),
+    ("todo", "others", "store"),
     [
-        ("migrate", "timelock", UNFINISHED, f"Its store is migrated, {ONE_MISSING}"),
-        ("migrate", "leader", EMBEDDED, "It is not migrated."),
-        ("reverse", "leader", GUARDED, f"Its store is rolled back, {ONE_MISSING}"),
-        ("reverse", "timelock", MIGRATED, "It is not rolled back."),
-        ("rename", "timelock shop", RENAMING, f"Its namespace is renamed, {ONE_MISSING}"),
-        ("rename", "timelock", MIGRATED, "It is not renamed."),
+        ("migrate", "timelock", UNFINISHED),
+        ("migrate", "leader", EMBEDDED),
+        ("reverse", "leader", GUARDED),
+        ("reverse", "timelock", MIGRATED),
+        ("rename", "timelock shop", RENAMING),
+        ("rename", "timelock", MIGRATED),
     ],
 )
 def test_of_a_service_that_serves_in_part_a_run_says_where_it_is_which_node_is_missing_and_why(
-    todo, others, store, result
+    todo, others, store, snapshot
 ):
     plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": todo, "namespace": "shop"}})
     told = verdict(plan, {"orders": LEFT_OUT}, {}, False, {"orders": read((others, "held", others), store)})
     end = told["services"]["orders"]
-    assert told["last_screen"][0] == f"orders is up on 2 of 3 nodes. {result}"
-    assert f"  Not serving: {WHY}" in told["last_screen"] and told["not_migrated"] == ["orders"]
+    assert told["last_screen"][0] == snapshot
+    assert any(line.endswith(WHY) for line in told["last_screen"]) and told["not_migrated"] == ["orders"]
     assert (end["serving"], end["missing"]) == (["orders-1", "orders-3"], {"orders-2": WHY.partition(": ")[2]})
 
 
 @pytest.mark.parametrize(
-    ("ready", "headline"),
+    "ready",
     [
-        (2, "orders is up, and serves with 2 of 3 pods. Its store is migrated, but one pod does not serve."),
-        (0, "orders is down. It is not migrated."),
+        2,
+        0,
     ],
 )
-def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
+def test_a_workload_is_down_only_if_no_pod_serves(ready, snapshot):
     (node,) = fleets.nodes("timelock sick")
     before = read(LEADERS, EMBEDDED)
     now = fleets.orders([node], UNFINISHED, fleets.TIMELOCK)
@@ -251,9 +247,9 @@ def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
     told = verdict(
         run_of({"orders": before}), {"orders": LEFT_HELD}, {}, False, {"orders": {**now, "refusals": [], "drifted": []}}
     )
-    assert told["last_screen"][0] == headline
+    assert told["last_screen"][0] == snapshot
     row = fleet_status(run_of({"orders": now}))["lines"][1]
-    assert ("2/3 pods" in row, ", down" in row) == (bool(ready), not ready)
+    assert ("2/3" in row) == bool(ready) and row == snapshot
 
 
 def test_a_failure_names_its_step_by_the_title_that_the_run_has_shown():
@@ -261,7 +257,9 @@ def test_a_failure_names_its_step_by_the_title_that_the_run_has_shown():
     failure = {"step": "reverse_start_first", "code": "node-lost", "msg": "It is gone."}
     terminal = Terminal(get_step_title=get_planned_step_title)
     told = verdict(plan, {"orders": {"timelock_failure": failure}}, {}, False, None, terminal)
-    assert f"orders: in step '{get_step_title('reverse_start_first', 'reverse')}': It is gone." in told["lines"]
+    assert any(
+        get_step_title("reverse_start_first", "reverse") in line and "It is gone." in line for line in told["lines"]
+    )
     assert "reverse_start_first" not in " ".join([*told["lines"], *told["last_screen"]])
     assert told["services"]["orders"]["failure"]["step"] == "reverse_start_first"
 
@@ -275,7 +273,8 @@ def test_the_cause_of_a_failed_start_is_shown_once_and_without_its_evidence():
     cause = probe(cause={"kind": "logged-error", "line": line, "evidence": ""})
     now = read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause)
     told = ended({"timelock_failure": failure}, now)
-    assert [one.strip() for one in told["last_screen"] if line in one] == [f"Cause (node-unhealthy): orders-2: {line}"]
+    (shown,) = [one for one in told["last_screen"] if line in one]
+    assert "node-unhealthy" in shown and shown.endswith(f": orders-2: {line}") and shown.count(line) == 1
     assert told["services"]["orders"]["failure"] == failure
 
 

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.downtime import describe_downtime
@@ -65,10 +67,10 @@ def test_no_service_would_move_if_a_host_is_refused_for_its_name():
     assert format_fleet_plan_table(planned)[2:] == planned["table"][2:]
 
 
-def test_a_limit_that_takes_a_host_for_its_group_is_told_to_name_every_node():
+def test_a_limit_that_takes_a_host_for_its_group_is_told_to_name_every_node(snapshot):
     nodes = [fleets.node(1, name="orders", hides_group=True), fleets.node(2), fleets.node(3)]
     reason = plan(nodes, playing=["orders"])["reasons"][0]
-    assert "of a host and of a group" in reason and "--limit orders,orders-2,orders-3" in reason
+    assert "--limit orders,orders-2,orders-3" in reason and reason == snapshot
 
 
 def test_a_hook_that_may_fail_is_said_once_and_only_of_a_service_that_would_move():
@@ -96,20 +98,20 @@ def service(name="orders", nodes=NODES, down=(), **more):
 
 
 @pytest.mark.parametrize(
-    ("plan", "sentence"),
+    "plan",
     [
-        (service(), "All 3 nodes of orders"),
-        (service(nodes=["a"]), "All of orders"),
-        (service(nodes=["a"], turns=[["a"]]), "All of orders"),
-        (service(todo="rehearse", turns=TURNS), "Nodes of orders will restart one at a time."),
-        (service(nodes_to_stop=["c"]), "Only c will stop."),
-        (service(down=NODES), "No serving node"),
-        (service(todo="start", down=["c"], turns=[["c"]]), "No serving node"),
+        service(),
+        service(nodes=["a"]),
+        service(nodes=["a"], turns=[["a"]]),
+        service(todo="rehearse", turns=TURNS),
+        service(nodes_to_stop=["c"]),
+        service(down=NODES),
+        service(todo="start", down=["c"], turns=[["c"]]),
     ],
 )
-def test_the_sentence_is_true_of_the_nodes_that_serve(plan, sentence):
+def test_the_sentence_is_true_of_the_nodes_that_serve(plan, snapshot):
     (line,) = describe_stops({"orders": plan}, {"orders": 5.2})
-    assert line.startswith(sentence) and line.endswith("about 5 s.") == sentence.startswith("All")
+    assert line == snapshot
 
 
 def test_services_with_the_same_outage_share_a_sentence_and_one_that_does_not_move_has_none():
@@ -146,10 +148,10 @@ def test_a_plan_prints_a_rehearsal_first_for_the_services_that_had_none_unless_a
     assert typed == commands
 
 
-def test_a_rehearsal_ends_with_the_outage_that_the_next_plan_has_and_says_why_its_own_differs():
+def test_a_rehearsal_ends_with_the_outage_that_the_next_plan_has_and_says_why_its_own_differs(snapshot):
     end = {"node_times": {}, "outage_seconds": 20.8, "expected_seconds": None, "window_seconds": None}
     rehearsed = service(rehearsed=REHEARSED)
-    estimate = "18.1 s until all nodes serve, without the test of the hold"
-    assert describe_downtime(service(), end, rehearsed) == f"outage 20.8 s (estimate for a migration: {estimate})"
-    assert estimate in format_rehearsal_lines({"orders": rehearsed})[0]
-    assert describe_downtime(rehearsed, end, rehearsed) == "outage 20.8 s", "a later run"
+    assert describe_downtime(service(), end, rehearsed) == snapshot
+    assert "18.1 s" in describe_downtime(service(), end, rehearsed)
+    assert format_rehearsal_lines({"orders": rehearsed})[0] == snapshot
+    assert re.findall(r"\d[\d.]*", describe_downtime(rehearsed, end, rehearsed)) == ["20.8"], "a later run"

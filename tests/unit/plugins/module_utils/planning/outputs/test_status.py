@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import timestamp_source_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
@@ -132,11 +134,11 @@ def test_a_timelock_that_is_behind_is_not_said_to_agree_where_that_is_no_alarm(t
         (fleets.store(record=fleets.record(unfinished=False, numbers={"bound": "9000000"})), "bound-below-record"),
     ],
 )
-def test_nobody_is_told_to_start_a_node_on_a_store_of_which_that_is_not_known_to_be_right(store, first):
+def test_nobody_is_told_to_start_a_node_on_a_store_of_which_that_is_not_known_to_be_right(store, first, snapshot):
     status, told = now(store, LISTED, running=False)
     assert status["do"] == f"see {first}"
     down = [line for line in told["lines"] if "node-unhealthy-before" in line]
-    assert len(down) == 3 and all("Do not start it" in line for line in down)
+    assert len(down) == 3 and down[0] == snapshot and len({re.sub(r"orders-\d", "", line) for line in down}) == 1
 
 
 @pytest.mark.parametrize(("guarded", "alarming"), [(False, ["orders"]), (True, [])])
@@ -161,9 +163,9 @@ def _switched(running=True):
     return fleets.three(running=running, probe={"switched": {"how": "switched", "run_id": "earlier"}, "epoch": epoch})
 
 
-def test_nodes_that_serve_again_on_a_copy_of_before_their_migration_must_not_be():
+def test_nodes_that_serve_again_on_a_copy_of_before_their_migration_must_not_be(snapshot):
     told = fleets.status(_switched(), fleets.store(bound=1_500_000), LISTED)
-    assert told["alarming"] == ["orders"] and any("Stop it now" in line for line in told["lines"])
+    assert told["alarming"] == ["orders"] and told["services"]["orders"]["first"]["do"] == snapshot
     assert fleets.status(_switched(running=False), fleets.store(bound=1_500_000), LISTED)["alarming"] == ["orders"]
 
 
@@ -192,7 +194,7 @@ def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted(
     finished = fleets.finished(numbers={"bound": "2500000", "fresh": "2500001"})
     status, told = now(fleets.invalidated(record=finished), LISTED, ON)
     assert (status["state"], told["alarming"]) == ("migrated", []) and status["do"].endswith("action=invalidate")
-    assert any(line.startswith("orders: note: ") and "2500000" in line for line in told["lines"])
+    assert any(line.startswith("orders: ") and "2500000" in line for line in told["lines"])
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock", "leader", "timelock"))
     assert "bound-below-record" in status["codes"] and told["alarming"] == ["orders"]
 
@@ -283,13 +285,11 @@ def pushed(monkeypatch, seen, store=None, timelock=None, how=None, **more):
 @pytest.mark.parametrize("seen", [("pushed",) * 3, ("pushed", "down", "pushed")])
 @pytest.mark.parametrize("timelock", [fleets.TIMELOCK, LISTED])
 def test_nodes_that_nobody_restarted_since_their_files_were_pushed_are_not_said_to_be_on_timelock(
-    monkeypatch, seen, timelock
+    monkeypatch, seen, timelock, snapshot
 ):
     status, told, (refusal,) = pushed(monkeypatch, seen, timelock=timelock)
     assert (told["alarming"], status["codes"]) == (["orders"], ["node-on-old-service"])
-    assert "its previous file" in refusal["do"]
-    may_have_served = timelock is LISTED
-    assert refusal["do"].startswith("Stop it. Check in" if may_have_served else "Do not restart")
+    assert refusal["do"] == snapshot
 
 
 LEFT_EMBEDDED = fleets.finished(outcome="put back: the service runs as before")
@@ -300,26 +300,27 @@ ON_TIMELOCK = fleets.finished(outcome="migrated")
     ("record", "how", "was_on_timelock"),
     [(ON_TIMELOCK, None, True), (None, "switched", True), (LEFT_EMBEDDED, "put back", False)],
 )
-def test_one_that_a_run_has_brought_to_timelock_is_never_told_to_go_back(monkeypatch, record, how, was_on_timelock):
+def test_one_that_a_run_has_brought_to_timelock_is_never_told_to_go_back(
+    monkeypatch, record, how, was_on_timelock, snapshot
+):
     status, _told, refusals = pushed(monkeypatch, ("pushed",) * 3, fleets.store(record=record), LISTED, how)
     assert status["codes"] == ["node-on-old-service", *["store-reactivated"] * was_on_timelock]
-    assert ("invalidated again" in refusals[0]["do"]) == was_on_timelock
-    assert any("previous file" in refusal["do"] for refusal in refusals) != was_on_timelock
+    assert [refusal["do"] for refusal in refusals] == snapshot
 
 
 @pytest.mark.parametrize(
-    ("ended", "how", "fresh", "stopped"),
+    ("ended", "how", "fresh"),
     [
-        ({"direction": "reverse", "outcome": "reversed"}, "reversed", None, True),
-        ({"outcome": "put back"}, "put back", None, True),
-        ({"outcome": "put back"}, "switched", None, False),
-        ({"outcome": "put back"}, "put back", 2_000_001, False),
-        ({"outcome": "migrated"}, "switched", 2_000_000, True),
-        ({"outcome": "migrated"}, "switched", 2_000_001, False),
+        ({"direction": "reverse", "outcome": "reversed"}, "reversed", None),
+        ({"outcome": "put back"}, "put back", None),
+        ({"outcome": "put back"}, "switched", None),
+        ({"outcome": "put back"}, "put back", 2_000_001),
+        ({"outcome": "migrated"}, "switched", 2_000_000),
+        ({"outcome": "migrated"}, "switched", 2_000_001),
     ],
 )
 def test_nodes_that_serve_on_a_timelock_that_their_live_bound_has_passed_are_to_be_stopped(
-    monkeypatch, ended, how, fresh, stopped
+    monkeypatch, ended, how, fresh, snapshot
 ):
     """As configuration management leaves it that goes on with files for TimeLock after a way back. A record that came
     back with an older copy of the store is behind what was done to the nodes."""
@@ -327,29 +328,31 @@ def test_nodes_that_serve_on_a_timelock_that_their_live_bound_has_passed_are_to_
     store = fleets.store(record=fleets.finished(**ended))
     status, _told, refusals = pushed(monkeypatch, ("served",) * 3, store, timelock, how)
     assert status["do"] == "see store-reactivated"
-    assert refusals[0]["do"].startswith("Stop every node now") == stopped
-    if fresh == 2_000_001:  # TimeLock has passed the bound since, and may have given out old timestamps before.
-        assert ("may not have been when the first node started" in refusals[0]["do"]) == (how == "put back")
+    assert refusals[0]["do"] == snapshot
 
 
 @pytest.mark.parametrize("timelock", [fleets.TIMELOCK, LISTED])
 @pytest.mark.parametrize("seen", [("served", "pushed", "pushed"), ("leader", "pushed", "leader")])
-def test_where_others_run_otherwise_it_is_stopped_and_named_beside_that(monkeypatch, seen, timelock):
+def test_where_others_run_otherwise_it_is_stopped_and_named_beside_that(monkeypatch, seen, timelock, snapshot):
     status, _told, refusals = pushed(monkeypatch, seen, timelock=timelock)
     assert status["codes"][:2] == ["node-on-old-service", "config-mixed-active"]
     assert status["do"] == "see config-mixed-active"
-    assert refusals[0]["do"].startswith("Stop it. ")
+    assert refusals[0]["do"] == snapshot
 
 
-def test_for_a_node_that_is_down_with_its_file_for_timelock_those_that_use_the_store_need_not_stop(monkeypatch):
+def test_for_a_node_that_is_down_with_its_file_for_timelock_those_that_use_the_store_need_not_stop(
+    monkeypatch, snapshot
+):
     """Such as one that comes back after a way back."""
     reversed_ = fleets.finished(direction="reverse", outcome="reversed")
-    for record in (reversed_, None):
-        for seen, do in (("down", "Start none of these"), ("served", "Stop the service")):
+    for seen in ("down", "served"):
+        advice = set()
+        for record in (reversed_, None):
             store = fleets.store(record=record)
             status, _told, refusals = pushed(monkeypatch, ("leader", seen, "leader"), store, LISTED)
-            told = {refusal["code"]: refusal["do"] for refusal in refusals}
-            assert status["do"] == "see config-mixed-active" and told["config-mixed-active"].startswith(do)
+            assert status["do"] == "see config-mixed-active"
+            advice |= {refusal["do"] for refusal in refusals if refusal["code"] == "config-mixed-active"}
+        assert sorted(advice) == snapshot(name=seen)
 
 
 @pytest.mark.parametrize(
@@ -360,11 +363,11 @@ def test_for_a_node_that_is_down_with_its_file_for_timelock_those_that_use_the_s
         lambda look: look["probe"].update(health={"ok": True, "detail": "200"}),
     ],
 )
-def test_nobody_is_told_to_let_the_others_run_beside_a_node_that_may_serve_on_timelock(spoil):
+def test_nobody_is_told_to_let_the_others_run_beside_a_node_that_may_serve_on_timelock(spoil, snapshot):
     members = fleets.nodes("timelock down", "leader", "timelock down")
     spoil(members[2]["look"])
     told = {refusal["code"]: refusal["do"] for refusal in fleets.orders(members, timelock=LISTED)["refusals"]}
-    assert told["config-mixed-active"].startswith("Stop the service")
+    assert told["config-mixed-active"] == snapshot
 
 
 def test_a_migration_by_hand_of_which_only_the_configurations_were_changed_is_no_alarm_and_has_a_way_out(monkeypatch):
@@ -397,11 +400,11 @@ def test_nor_is_one_that_names_another_timelock_which_nobody_asked():
     assert "store-reactivated" in told["services"]["orders"]["codes"] and told["alarming"] == ["orders"]
 
 
-def test_whether_such_nodes_may_go_back_their_logs_tell(monkeypatch):
+def test_whether_such_nodes_may_go_back_their_logs_tell(monkeypatch, snapshot):
     _status, _told, (refusal,) = pushed(monkeypatch, ("down",) * 3, timelock=LISTED)
-    assert "whether one has served on TimeLock with this file" in refusal["do"]
+    assert refusal["do"] == snapshot(name="down")
     _status, _told, (refusal,) = pushed(monkeypatch, ("served",) * 3, timelock=LISTED)
-    assert refusal["do"].startswith("Start no node with an embedded configuration")
+    assert refusal["do"] == snapshot(name="served")
 
 
 @pytest.mark.parametrize(("as_switched", "refused"), [(True, []), (False, ["node-on-old-service"])])

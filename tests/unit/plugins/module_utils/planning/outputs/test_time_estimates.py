@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from datetime import datetime
 
 import pytest
@@ -124,11 +125,11 @@ def test_nor_does_a_run_that_met_a_fault_on_its_way():
     assert told(report(orders=7), delayed)["outage_seconds"]["orders"] == 7
 
 
-def test_a_workload_that_was_never_timed_may_take_its_grace_period_and_one_start_for_each_pod():
+def test_a_workload_that_was_never_timed_may_take_its_grace_period_and_one_start_for_each_pod(snapshot):
     pods = {"orders": PodTiming(3, 45, True)}
     alone = told(pods=pods)
     assert alone["outage_seconds"] == {"orders": 47}
-    assert all(words in alone["lines"][-1] for words in ("45 s to stop", "lacks the time"))
+    assert "45 s" in alone["lines"][-1] and alone["lines"][-1] == snapshot
     plain, slow = told(orders=15), told(pods=pods, orders=15)
     assert slow["outage_seconds"] == {**plain["outage_seconds"], "orders": 17 + 45}
     assert slow["run_seconds"] == plain["run_seconds"] + 45 + 2 * 15
@@ -142,4 +143,4 @@ def test_the_expected_run_has_the_time_for_which_the_nodes_are_watched_after_the
     now, earlier = datetime.fromisoformat("2026-11-22T12:00:20+00:00"), [report(orders=4, users=6, sales=5)]
     found = estimate_durations(SERVICES, {"at_once": 3, "sizes": sizes}, earlier, {}, now, steady_seconds=30)
     assert found["run_seconds"] == steps
-    assert found["lines"][0].startswith(f"Expected run: {steps + 30} s ({steps} s for the steps, 30 s to watch")
+    assert re.findall(r"(\d+) s\b", found["lines"][0])[:3] == [str(steps + 30), str(steps), "30"]

@@ -44,31 +44,23 @@ def test_the_screen_and_the_json_name_the_pooler_and_what_would_settle_it():
     assert [one["text"] for one in document(PLAN, plan, "", {})["unchecked"]] == listed(plan)
 
 
-def test_what_is_settled_is_no_longer_listed():
+def test_what_is_settled_is_no_longer_listed(snapshot):
     before = listed(fleets.plan(validate_certs=False))
     after = listed(fleets.plan())
-    assert [line.partition(":")[0] for line in before if line not in after] == ["The TimeLock servers' identity"]
+    assert [line for line in before if line not in after] == snapshot
 
 
 def test_a_node_without_a_health_url_is_listed_before_the_outage():
     members = fleets.three()
     members[1]["look"]["probe"]["health"] = None
-    assert "Whether the nodes are healthy. That concerns orders-2. Set atlasdb_health_url." in listed(
-        fleets.plan(members)
-    )
-    assert not any("healthy" in line for line in listed(fleets.plan()))
+    assert any("orders-2" in line and "atlasdb_health_url" in line for line in listed(fleets.plan(members)))
+    assert not any("atlasdb_health_url" in line for line in listed(fleets.plan()))
 
 
-def test_twenty_services_take_no_more_lines_than_one_and_a_line_names_only_the_exceptions():
+def test_twenty_services_take_no_more_lines_than_one_and_a_line_names_only_the_exceptions(snapshot):
     plans = {f"service{number}": service(f"service{number}") for number in range(20)}
     plans["service7"] = service("service7", trust="off")
-    assert format_unchecked_lines(list_unchecked_in_fleet(plans, KNOWN), plans) == [
-        "Not checked:",
-        "  - Whether the running service writes to the store that was read. Check that atlasdb_config_path and any"
-        " atlasdb_kvs_overrides match the service.",
-        "  - On every node, the handshake. Check it yourself.",
-        "  - service7: The store's identity: validate_certs of its connection is off. Turn it on.",
-    ]
+    assert format_unchecked_lines(list_unchecked_in_fleet(plans, KNOWN), plans) == snapshot
 
 
 def test_a_single_service_keeps_the_reason():
@@ -78,4 +70,4 @@ def test_a_single_service_keeps_the_reason():
 
 def test_a_plan_that_would_change_nothing_lists_nothing():
     migrated = fleets.plan(fleets.three("timelock"), fleets.invalidated(), fleets.LISTED)
-    assert migrated["services"]["orders"]["todo"] == "nothing" and "Not checked:" not in migrated["table"]
+    assert migrated["services"]["orders"]["todo"] == "nothing" and listed(migrated) == []

@@ -69,7 +69,7 @@ def test_that_a_bound_rests_on_an_operators_number_is_told_where_it_was_restored
         lines = end({**MIGRATED, "timelock_restored": restored}, "reverse", highest_issued="50")["lines"]
         assert any("timelock_lost" in line and " 50" in line for line in lines) == told
     proved = end({**MIGRATED, "timelock_restored": {}}, "reverse", highest_issued="50", proved=True)
-    assert "accepted unproven" not in " ".join(proved["lines"])
+    assert "timelock_lost" not in " ".join(proved["lines"])
 
 
 @pytest.mark.parametrize(

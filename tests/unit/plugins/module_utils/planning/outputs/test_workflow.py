@@ -31,11 +31,12 @@ def plan(moving="abcdef", **others):
     return {"format": FORMAT, "kind": "plan", "run_id": "one", "refused": False, "services": services}
 
 
-def test_each_service_that_moves_is_in_one_job_and_the_canary_comes_first():
-    assert workflow.build_awx_workflow(plan(x="nothing", y="refused"), {**SETTINGS, "canary": "c"})["lines"] == [
-        "1. canary: c", "2. approval: The canary is on TimeLock. Move 5 more?", "3. group-1: a, b", "3. group-2: d, e",
-        "4. group-3: f",
-    ]  # fmt: skip
+def test_each_service_that_moves_is_in_one_job_and_the_canary_comes_first(snapshot):
+    canary, approval, *groups = workflow.build_awx_workflow(
+        plan(x="nothing", y="refused"), {**SETTINGS, "canary": "c"}
+    )["lines"]
+    assert [canary, *groups] == ["1. canary: c", "3. group-1: a, b", "3. group-2: d, e", "4. group-3: f"]
+    assert approval == snapshot
 
 
 @pytest.mark.parametrize(("moving", "nodes"), [("", []), ("a", ["canary"])])
@@ -60,10 +61,10 @@ def test_only_a_plan_that_can_be_applied_becomes_a_workflow(tmp_path, content):
 @pytest.mark.parametrize(
     ("found", "words"),
     [
-        ({"templates": []}, "Ops has no job template Migrate"),
-        ({"templates": [{**FIT, "job_slice_count": 3}]}, "has job_slice_count: 3. In AWX, set job_slice_count: 1"),
-        *(({"templates": [{**FIT, key: False}]}, f"set {key}: true") for key in FIT if FIT[key] is True),
-        ({"workflows": [{"name": "Deploy", "description": ""}]}, "Deploy is somebody else's"),
+        ({"templates": []}, "Ops .*Migrate"),
+        ({"templates": [{**FIT, "job_slice_count": 3}]}, "job_slice_count: 3.*job_slice_count: 1"),
+        *(({"templates": [{**FIT, key: False}]}, f"{key}: true") for key in FIT if FIT[key] is True),
+        ({"workflows": [{"name": "Deploy", "description": ""}]}, "Deploy"),
     ],
 )
 def test_an_unfit_job_template_and_the_workflow_of_somebody_else_are_refused(found, words):
@@ -86,17 +87,17 @@ def test_a_node_that_was_edited_is_noticed(edit):
 
 
 @pytest.mark.parametrize(
-    ("job", "kept", "services", "words"),
+    ("job", "kept", "services"),
     [
-        (JOB, {**plan(), "run_id": "two"}, "ab", "was made for the plan one, but the job's plan is two"),
-        (JOB, None, "ab", "but the job's plan is none"),
-        (JOB, plan(), "abc", "for a, b, but has the hosts of a, b, c"),
-        (JOB, plan(), "a", "has the hosts of a."),
-        ("unfinished", plan(), "ab", "is incomplete"),
+        (JOB, {**plan(), "run_id": "two"}, "ab"),
+        (JOB, None, "ab"),
+        (JOB, plan(), "abc"),
+        (JOB, plan(), "a"),
+        ("unfinished", plan(), "ab"),
     ],
 )
-def test_a_job_is_refused_that_is_not_as_its_workflow_was_made(job, kept, services, words):
-    assert words in check_awx_workflow_job(job, kept, list(services)).found
+def test_a_job_is_refused_that_is_not_as_its_workflow_was_made(job, kept, services, snapshot):
+    assert check_awx_workflow_job(job, kept, list(services)).found == snapshot
 
 
 def test_a_job_as_it_was_made_passes_and_so_does_a_run_of_no_workflow():

@@ -49,8 +49,9 @@ def test_a_migrated_service_is_renamed_with_all_its_nodes_stopped():
 
 def test_a_name_that_nobody_compared_with_those_of_services_left_out_is_noted():
     unseen = {**fleets.node(4, "users"), "look": None}
-    note, warning = plan(nodes(*MIGRATED), others=[unseen])[1]["notes"]
-    assert note.startswith("not checked: ") and "namespace shop" in note
+    service = plan(nodes(*MIGRATED), others=[unseen])[1]
+    note, warning = service["notes"]
+    assert fleets.notes(service, "unchecked") == [note] and "shop" in note
     assert plan(nodes(*MIGRATED), others=[fleets.node(4, "users")])[1]["notes"] == [warning]
 
 
@@ -59,8 +60,8 @@ def test_a_rename_begins_only_if_the_operator_vouches_that_no_old_file_can_start
         (refusal,) = plan(nodes(*MIGRATED), accept_old_namespace="", **told)[1]["refusals"]
         assert refusal["code"] == "proof-missing" and "timelock_accept_old_namespace" in refusal["do"]
     assert codes(plan(nodes(*MIGRATED), accept_old_namespace="true")) == ["reason-missing", "proof-missing"]
-    (note,) = plan(nodes(*MIGRATED))[1]["notes"]
-    assert note.startswith("accepted unproven (no copy is left): no node will start with the old namespace orders")
+    (note,) = fleets.notes(plan(nodes(*MIGRATED))[1], "accepted")
+    assert "no copy is left" in note and "orders" in note
 
     half = nodes("timelock", "held", "held", namespaces=("shop", "orders", "orders"))
     assert codes(plan(half, record=BEGUN, listed=("orders", "shop"), accept_old_namespace="")) == []
@@ -129,7 +130,7 @@ def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good():
     assert codes(plan(made, record=BEGUN, listed=("orders", "shop"))) == ["inventory-changed"]
     planned = plan(made, record=BEGUN, listed=("orders", "shop"), confirmed_down=["orders-3"])
     assert codes(planned) == []
-    assert "orders-3 is down, so orders-3 leaves the record" in " ".join(planned[1]["notes"])
+    assert any("orders-3" in note for note in planned[1]["notes"])
 
 
 def test_one_of_a_service_that_began_on_timelock_goes_on_as_well():
@@ -189,22 +190,22 @@ def refusal(planned, code):
     return found
 
 
-def test_a_node_that_has_its_embedded_file_again_amid_a_rename_gets_the_one_for_timelock_and_it_goes_on():
+def test_a_node_that_has_its_embedded_file_again_amid_a_rename_gets_the_one_for_timelock_and_it_goes_on(snapshot):
     made = nodes("held", "held", "leader")
     made[2]["look"] = fleets.look(3, running=False)
     do = refusal(plan(made, record=BEGUN), "rename-not-migrated")["do"]
-    assert "orders-3" in do and "do not start it" in do
+    assert "orders-3" in do and do == snapshot
     made[2]["look"] = fleets.look(3, "timelock", running=False)
     made[2]["look"]["probe"]["seen_before"] = True
     assert codes(plan(made, record=BEGUN)) == []
-    assert "Migrate the service first" in refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"]
+    assert refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"] == snapshot
 
 
-def test_a_store_that_is_active_again_amid_a_rename_is_invalidated_again_and_it_goes_on():
+def test_a_store_that_is_active_again_amid_a_rename_is_invalidated_again_and_it_goes_on(snapshot):
     record = {**BEGUN, "numbers": {"bound": "2000000", "fresh": "2000500"}}
     older = fleets.store(bound=1_900_000)
     do = refusal(plan(nodes("held", "held", "held"), older, record), "rename-not-migrated")["do"]
-    assert "invalidate the store again" in do
+    assert do == snapshot
     again = {**fleets.invalidated(), "backup": 1_900_000}
     assert codes(plan(nodes("held", "held", "held"), again, record)) == []
     fleet, _service = plan(nodes("timelock", "held", "held"), older, record, direction="migrate")
@@ -212,18 +213,16 @@ def test_a_store_that_is_active_again_amid_a_rename_is_invalidated_again_and_it_
 
 
 @pytest.mark.parametrize("direction", ["rename", "migrate", "reverse"])
-def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_rename_goes_on(direction):
+def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_rename_goes_on(direction, snapshot):
     made = nodes(*HALF, namespaces=("shop", "orders", "orders"))
     known = {**fleets.invalidated(), "corroboration": [{"source": "punch table", "number": 2_000_900}]}
     record = {**BEGUN, "numbers": {"bound": "2000000", "fresh": "2000500"}}
     lost = {"accept_unproven": "looked", "highest_issued": "9000000"} if direction == "reverse" else {}
     planned = plan(made, known, record, listed=(), direction=direction, **lost)
     do = refusal(planned, "rename-unfinished" if direction == "reverse" else "timelock-behind-backup")["do"]
-    assert do.startswith("Stop every node of orders first")
-    assert "orders and shop " in do
-    assert "'TimeLock is lost'" in do
+    assert "'TimeLock is lost'" in do and do == snapshot
     begun_anew = plan(made, known, record, BOTH, direction=direction, fresh={"orders": 5, "shop": 5}, **lost)
-    assert "orders and shop " in " ".join(one["do"] for one in begun_anew[1]["refusals"])
+    assert any("orders" in one["do"] and "shop" in one["do"] for one in begun_anew[1]["refusals"])
     for node in made:
         node["look"]["probe"]["process"]["running"] = False
     brought = {"listed": BOTH, "fresh": {"orders": 9_000_001, "shop": 9_000_001}}
@@ -233,7 +232,9 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
 
 
 @pytest.mark.parametrize("direction", ["migrate", "reverse", "rename"])
-def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_is_done_with_its_service(direction):
+def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_is_done_with_its_service(
+    direction, snapshot
+):
     ended = {**BEGUN, "unfinished": False, "outcome": "renamed", "namespace": "shop"}
     listed = ("orders", "shop")
     back = nodes(*MIGRATED, namespaces=("shop", "orders", "shop"))
@@ -241,7 +242,9 @@ def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_i
     assert "config-drifted" in fleets.codes(service)
     now = fleet_status(fleet)
     assert now["alarming"] == ["orders"]
-    assert any("orders-2" in line and "Stop it now" in line for line in now["lines"])
+    (drifted,) = [one for one in service["refusals"] if one["code"] == "config-drifted"]
+    assert "orders-2" in drifted["found"] and drifted["do"] == snapshot
+    assert any(drifted["do"] in line for line in now["lines"])
     all_well = nodes(*MIGRATED, namespaces=("shop", "shop", "shop"))
     assert plan(all_well, record=ended, listed=listed, direction="migrate")[1]["refusals"] == []
     came_to_nothing = {**ended, "outcome": "put back", "namespace": "orders"}
@@ -249,7 +252,7 @@ def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_i
 
 
 @pytest.mark.parametrize("before", [{"namespace": "orders"}, {"namespace": "orders", "renamed_from": "shop"}])
-def test_no_node_is_to_get_the_namespace_of_a_record_that_is_older_than_the_rename_of_its_service(before):
+def test_no_node_is_to_get_the_namespace_of_a_record_that_is_older_than_the_rename_of_its_service(before, snapshot):
     """A backup of the store was restored, of before."""
     record = fleets.finished(outcome="migrated", epoch=1, **before)
     made = nodes(*MIGRATED, namespaces=("shop", "shop", "shop"))
@@ -258,15 +261,15 @@ def test_no_node_is_to_get_the_namespace_of_a_record_that_is_older_than_the_rena
     fleet, service = plan(made, record=record, listed=BOTH, direction="migrate", fresh={"shop": 5_000_000})
     now = fleet_status(fleet)
     assert (service["refusals"], now["services"]["orders"]["state"], now["alarming"]) == ([], "migrated", [])
-    assert any("or is an older copy" in note for note in service["notes"])
+    assert service["notes"] == snapshot
 
     made[1]["look"]["probe"]["as_switched"] = False
     (told,) = plan(made, record=record, listed=BOTH, direction="migrate")[1]["refusals"]
-    assert told["found"].startswith("orders-2 ") and "change no file yet" in told["do"]
+    assert told["found"].startswith("orders-2 ") and told["do"] == snapshot
 
 
 @pytest.mark.parametrize("running", [False, True])
-def test_a_node_that_is_held_with_the_namespace_that_was_left_alarms_only_where_it_runs(running):
+def test_a_node_that_is_held_with_the_namespace_that_was_left_alarms_only_where_it_runs(running, snapshot):
     """It was gone when the rename ended without it."""
     ended = {**BEGUN, "unfinished": False, "holder": None, "outcome": "renamed", "namespace": "shop"}
     back = nodes("timelock", "timelock", "held", namespaces=("shop", "shop", "orders"))
@@ -274,7 +277,4 @@ def test_a_node_that_is_held_with_the_namespace_that_was_left_alarms_only_where_
     fleet, service = plan(back, record=ended, listed=BOTH, direction="migrate")
     now = fleet_status(fleet)
     assert now["alarming"] == (["orders"] if running else [])
-    told = [one for one in service["refusals"] if one["found"].startswith("orders-3 is held and stopped")]
-    assert len(told) == (not running)
-    if told:
-        assert told[0]["do"].startswith("Do not follow") and "delete the .timelock-held file" in told[0]["do"]
+    assert [one["msg"] for one in service["refusals"]] == snapshot

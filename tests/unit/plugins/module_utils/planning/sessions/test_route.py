@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
@@ -113,7 +115,7 @@ DIRECT = [session(client) for client in CLIENTS]
 
 def test_a_pooler_on_each_node_is_asked_for_by_the_names_of_the_nodes():
     (refusal,) = plan(nodes("127.0.0.1:6432"), [session("10.0.0.1:41000")])["refusals"]
-    assert refusal["do"].startswith("Put orders-1, orders-2, orders-3 into the group postgres_poolers")
+    assert re.search("orders-1, orders-2, orders-3 .*postgres_poolers", refusal["do"])
 
 
 def test_a_role_with_an_at_sign_in_its_name_is_not_taken_for_the_shorter_one():
@@ -235,16 +237,16 @@ def test_an_entry_is_judged_by_the_nodes_own_name_while_they_are_held(name, refu
     assert codes(plan(held, [], ignore=[OWN], store={"record": fleets.record()})) == refused
 
 
-def test_a_pooler_that_is_not_seen_to_lead_to_this_database_proves_nothing():
+def test_a_pooler_that_is_not_seen_to_lead_to_this_database_proves_nothing(snapshot):
     (refusal,) = plan(nodes(), [], BOUNCER)["refusals"]
-    assert "has no session for them" in refusal["found"]
+    assert refusal["found"] == snapshot
     assert codes(plan(nodes(), [], BOUNCER, server={"entries": [POOLER]})) == []
     assert codes(plan(nodes(database="other"), [], BOUNCER, server={"entries": [POOLER]})) == ["probe-blind"]
 
 
-def test_a_login_that_does_not_see_the_poolers_process_is_told_to_become_root():
+def test_a_login_that_does_not_see_the_poolers_process_is_told_to_become_root(snapshot):
     (refusal,) = plan(nodes(), IDLE, {**BOUNCER, "servers": []})["refusals"]
-    assert refusal["code"] == "proof-missing" and "is not root" in refusal["found"]
+    assert refusal["code"] == "proof-missing" and refusal["found"] == snapshot
 
 
 def test_an_unfinished_run_goes_on_only_with_a_look_at_the_pooler_that_showed_its_nodes():
@@ -314,13 +316,13 @@ def test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found(through, se
         hosts = looks if how == "named" else [*looks, second(clients)]
         named = [SECOND] if "named" in how else []
         service = plan(nodes(through), sessions, *hosts, console=consoles({**lists, **listed}), named=named)
-        assert in_the_way(service) == clients and "also checks the pooler" in said(service)
+        assert in_the_way(service) == clients and ":6433" in said(service)
 
 
 @each_way
 def test_a_pooler_that_is_named_and_gives_no_list_refuses_the_plan_with_its_own_remedy(through, sessions, looks, lists):
     closed = Refusal("kvs-denied", "It is closed.", "Add orders to stats_users.")
-    for answer, do in (({}, "take it out of timelock_kvs_poolers"), ({SECOND: closed}, "stats_users")):
+    for answer, do in (({}, "timelock_kvs_poolers"), ({SECOND: closed}, "stats_users")):
         service = plan(nodes(through), sessions, *looks, console=consoles({**lists, **answer}), named=[SECOND])
         (refusal,) = service["refusals"]
         assert refusal["code"] == "proof-missing" and do in refusal["do"] and "atlasdb_kvs_new_login" in refusal["do"]
@@ -344,7 +346,7 @@ def test_a_pooler_of_the_group_that_serves_others_refuses_nothing_and_the_plan_s
     ):
         service = plan(nodes(DATABASE), DIRECT, look, **more)
         assert in_the_way(service) == [] and service["view"]["kind"] == "store"
-        assert "not checked: idle clients behind the pooler at pooler-2" in said(service)
+        assert any("pooler-2" in note for note in fleets.notes(service, "unchecked"))
 
 
 def test_a_pooler_of_the_group_that_cannot_be_read_is_a_missing_proof():
@@ -372,11 +374,11 @@ def test_an_unfinished_run_goes_on_without_a_spare_pooler_that_was_taken_away():
     assert codes(plan(nodes(mode="held", running=False), [], store={"record": fleets.record(pooler=pooler)})) == []
 
 
-def test_the_plan_says_what_only_a_fence_covers_and_with_one_asks_no_pooler():
-    left = "Not checked: idle clients behind a connection pooler"
-    assert left in said(plan(nodes(DATABASE), DIRECT))
+def test_the_plan_says_what_only_a_fence_covers_and_with_one_asks_no_pooler(snapshot):
+    (left,) = plan(nodes(DATABASE), DIRECT)["notes"]
+    assert left == snapshot
     fenced = plan(nodes(DATABASE), DIRECT, store={"fence": FENCE}, named=[SECOND])
-    assert codes(fenced) == [] and "pooler" not in said(fenced)
+    assert codes(fenced) == [] and fenced["notes"] == snapshot
 
 
 def test_the_address_that_pgbouncer_adds_to_a_name_is_no_part_of_it():
@@ -425,9 +427,9 @@ def test_an_unfinished_run_that_left_the_pooler_to_its_fence_does_not_go_on_with
 
 
 @pytest.mark.parametrize(("through", "sessions"), [(DATABASE, DIRECT), (POOLER, IDLE), (POOLER, [])])
-def test_the_nodes_own_sessions_cannot_be_ignored_on_the_way_to_timelock(through, sessions):
+def test_the_nodes_own_sessions_cannot_be_ignored_on_the_way_to_timelock(through, sessions, snapshot):
     (refusal,) = plan(nodes(through), sessions, ignore=[OWN], accept_unproven="a pooler")["refusals"]
-    assert refusal["found"].startswith("timelock_ignore_sessions matches the nodes' own sessions")
+    assert refusal["found"] == snapshot
 
 
 def test_the_way_back_accepts_such_an_entry_as_before_and_counts_no_node_as_seen():
@@ -435,7 +437,7 @@ def test_the_way_back_accepts_such_an_entry_as_before_and_counts_no_node_as_seen
     back = {"ignore": [OWN], "store": store, "direction": "reverse", "accept_unproven": "a pooler"}
     service = plan(nodes(mode="timelock"), IDLE, **back)
     assert (service["todo"], service["sessions_seen"]) == ("reverse", [])
-    assert any(note.startswith("accepted unproven (a pooler): timelock_ignore_sessions") for note in service["notes"])
+    assert any("a pooler" in note and "timelock_ignore_sessions" in note for note in fleets.notes(service, "accepted"))
 
 
 def test_another_program_with_the_services_login_can_be_ignored():

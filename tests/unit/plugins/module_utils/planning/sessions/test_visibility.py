@@ -152,13 +152,13 @@ def limited(*more, unseen=UNSEEN, **settings):
     return fleets.plan([*NODES, unseen], stores, **settings)
 
 
-def test_a_service_that_nobody_looked_at_may_be_the_same_one_under_another_name_unless_that_is_ruled_out():
+def test_a_service_that_nobody_looked_at_may_be_the_same_one_under_another_name_unless_that_is_ruled_out(snapshot):
     (code, found), *rest = refusals(limited())
-    assert code == "proof-missing" and found.startswith("users has sessions at the same store") and not rest
+    assert code == "proof-missing" and found == snapshot and not rest
     assert limited()["services"]["orders"]["known_clients"] == []
     service = limited(accept_unproven="users has users_1")["services"]["orders"]
     assert service["todo"] == "migrate" and service["known_clients"] == ["10.0.0.4"]
-    assert any("users_1" in note and "users has sessions" in note for note in service["notes"])
+    assert any("users has users_1" in note for note in fleets.notes(service, "accepted"))
     assert "proof-missing" in codes(limited(known_clients=["10.0.0.0/29"]))  # an address of orders' own
     assert codes(limited(known_clients=["10.0.0.4"])) == []
 
@@ -260,10 +260,10 @@ def test_another_process_that_is_connected_to_the_store_from_a_nodes_host_cannot
     assert "10.0.9.7" not in found
 
 
-def test_where_nobody_sees_the_sessions_of_others_a_plan_says_which_services_it_has_not_looked_at():
+def test_where_nobody_sees_the_sessions_of_others_a_plan_says_which_services_it_has_not_looked_at(snapshot):
     planned = fleets.plan([*NODES, UNSEEN], {"orders": own_hosts(), "users": None}, accept_unproven="looked")
     _accepted, note = planned["services"]["orders"]["notes"]
-    assert codes(planned) == [] and "users" in note and "plan all services" in note
+    assert codes(planned) == [] and "users" in note and note == snapshot
 
 
 @pytest.mark.parametrize("asked", [{}, {"rehearsal": "whole"}])

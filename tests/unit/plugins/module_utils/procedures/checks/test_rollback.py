@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.judged import judged
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 MARGIN = "10000000"
 
@@ -53,11 +54,10 @@ def given_back(fresh="15000000", raised=None, planned=None, **store):
     )  # fmt: skip
 
 
-def test_a_live_bound_is_given_back_and_is_raised_once_if_timelock_has_come_near_to_it():
+def test_a_live_bound_is_given_back_and_is_raised_once_if_timelock_has_come_near_to_it(snapshot):
     assert given_back() == {"bound": "20000000", "raise_to": None}
     assert given_back("15000001") == {"bound": "20000000", "raise_to": "25000001"}
-    with pytest.raises(Refusal, match="timelock-not-quiet.* and stop it.$"):
-        given_back("15000001", raised={"bound": 20_000_000})
+    assert str(refused(given_back, "15000001", raised={"bound": 20_000_000})) == snapshot
 
 
 def test_one_that_an_earlier_run_has_opened_is_raised_too_once_no_node_runs():
@@ -65,11 +65,10 @@ def test_one_that_an_earlier_run_has_opened_is_raised_too_once_no_node_runs():
     assert given_back("20000000", planned={"live": True, "store": "active"}, **opened)["raise_to"] == "30000000"
 
 
-def test_under_nodes_that_serve_on_it_already_a_bound_is_not_raised_and_must_be_above_timelock():
+def test_under_nodes_that_serve_on_it_already_a_bound_is_not_raised_and_must_be_above_timelock(snapshot):
     served = {"live": True, "nodes_to_stop": []}
     assert given_back("19999999", planned=served) == {"bound": "20000000", "raise_to": None}
-    with pytest.raises(Refusal, match="timelock-not-quiet.* stop every node of the service"):
-        given_back("20000000", planned=served)
+    assert str(refused(given_back, "20000000", planned=served)) == snapshot
     assert given_back("15000001", planned={"live": True})["raise_to"] == "25000001"
 
 

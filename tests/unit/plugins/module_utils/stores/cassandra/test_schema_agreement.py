@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 import socket
 from types import SimpleNamespace
 
@@ -58,4 +59,4 @@ def test_only_a_lasting_difference_of_living_nodes_is_a_split(monkeypatch, answe
         monkeypatch.setattr(schema_agreement, "_SPREAD_SECONDS", 0)
         (finding,) = schema_agreement.check_schema_agreement(Connection(OLD, ["old", "old"], port), {})
     assert finding.concerns == concerns
-    assert f"{OLD} has the version old, {UPGRADED} has the version new" in finding.found
+    assert re.search(f"{OLD} [^,]*old, {UPGRADED} [^,]*new", finding.found)

@@ -132,10 +132,9 @@ def test_a_host_of_another_cluster_does_not_count():
     assert (view["kind"], view["hosts"], view["ports"]) == ("nodes", [], [9042, 9160])
 
 
-def test_sessions_are_counted_for_a_person():
+def test_sessions_are_counted_for_a_person(snapshot):
     found = seen([CQL, {**CQL, "port": 5002}], look(1, thrift("10.0.9.9:1"), thrift("10.0.9.9:2")), look(2))
-    of_cql = "2 of orders (DataStax) from 10.0.0.1 (client port 5001)"
-    assert describe_sessions(found["sessions"]) == f"{of_cql}; 2 from 10.0.9.9 to 10.0.1.1:9160 (client port 1)"
+    assert describe_sessions(found["sessions"]) == snapshot
 
 
 # The proof

@@ -25,19 +25,19 @@ def test_no_kerberos_ticket_replaces_tls_and_a_missing_password_is_called_that(m
 
 
 @pytest.mark.parametrize(
-    ("reason", "do"),
+    "reason",
     [
-        ('FATAL:  database "order" does not exist', "Correct database"),
-        ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "orders", database "orders"', "timelock_via"),
-        ('FATAL:  password authentication failed for user "orders"', "user and password"),
-        ("FATAL:  connection requires a valid client certificate", "client_cert"),
-        ("FATAL:  sorry, too many clients already", "max_connections"),
-        ("FATAL:  no more connections allowed (max_client_conn)", "max_client_conn"),
-        ("FATAL:  no such database: order", "Correct database"),
-        ("FATAL:  the database system is starting up", "Wait until"),
-        ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "o", database "o", no encryption', "TLS on"),
-        ("failed to resolve host 'db': [Errno -2] Name or service not known", "give hosts"),
+        'FATAL:  database "order" does not exist',
+        'FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "orders", database "orders"',
+        'FATAL:  password authentication failed for user "orders"',
+        "FATAL:  connection requires a valid client certificate",
+        "FATAL:  sorry, too many clients already",
+        "FATAL:  no more connections allowed (max_client_conn)",
+        "FATAL:  no such database: order",
+        "FATAL:  the database system is starting up",
+        'FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "o", database "o", no encryption',
+        "failed to resolve host 'db': [Errno -2] Name or service not known",
     ],
 )
-def test_each_reason_for_not_getting_in_has_its_own_advice(reason, do):
-    assert do in _to_get_in(reason)
+def test_each_reason_for_not_getting_in_has_its_own_advice(reason, snapshot):
+    assert _to_get_in(reason) == snapshot
