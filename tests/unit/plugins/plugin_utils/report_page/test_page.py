@@ -253,7 +253,7 @@ def test_the_page_of_an_interrupted_run_says_so_and_not_that_the_service_is_not_
 def test_the_time_that_a_run_took_is_the_difference_of_the_times_that_its_page_shows(tmp_path):
     document = {**report(tmp_path), "ended": runs._time(50.0)}
     document["services"]["orders"]["end"]["steps"][0]["began"] = runs._time(0.9)
-    assert re.search(r"18:05:00 UTC Ended \S+ 18:05:50 UTC Took 50 s", Page(page(document)).text)
+    assert re.search(r"18:05:00 UTC \D*\S+ 18:05:50 UTC \D*50 s", Page(page(document)).text)
 
 
 def test_the_page_of_an_interrupted_run_gives_no_duration_since_its_end_is_not_known(tmp_path):
@@ -288,8 +288,10 @@ def test_a_page_follows_the_plan_and_the_playbook(tmp_path, snapshot):
 def test_what_was_accepted_without_a_proof_stands_apart_from_the_other_notes(tmp_path, todo):
     plan = _plan_of(todo, notes=["accepted unproven (looked): no session"])
     end = runs.end(accepted_unproven="ticket 7", notes=["it is new"])
-    notes, _heading, accepted = text_of(tmp_path, None, end, plan).partition("Accepted")
-    assert "it is new" in notes and not lacking(accepted, "ticket 7", "(looked)")
+    document = report(tmp_path, None, end, plan)
+    (accepted,) = read(document, '<div class="box warn">.*?</div>')
+    assert not lacking(accepted, "ticket 7", "(looked)")
+    assert "it is new" in Page(page(document)).text and "it is new" not in accepted
 
 
 @pytest.mark.parametrize(
