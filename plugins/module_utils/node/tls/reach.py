@@ -56,6 +56,7 @@ def check_timelock_access(
     ``settings`` is its sslConfiguration. This returns the result ``reach`` of node_info.
     """
     # These import at their first use.
+    codecs.lookup("ascii")
     codecs.lookup("idna")
     codecs.lookup("utf-16-be")
     ssl.cert_time_to_seconds("Jan  1 00:00:00 2000 GMT")
