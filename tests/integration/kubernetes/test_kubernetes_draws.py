@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 from collections.abc import Callable
 from dataclasses import replace
@@ -35,11 +36,11 @@ if named := os.environ.get("SEEDS"):
 
 
 class Obstacle(NamedTuple):
-    """The `code` with which a shape is refused, words of the `advice`, and what the operator does on reading them."""
+    """The `code` with which a shape is refused, what the operator does then, and what the advice `names`."""
 
     code: str
-    advice: str
     way_on: Callable[[Workloads, Workload, str], None]
+    names: tuple[str, ...] = ()
 
 
 def _pause_the_writer(services: Workloads, workload: Workload, _said: str) -> None:
@@ -54,7 +55,7 @@ def _raise_the_quota(_services: Workloads, workload: Workload, _said: str) -> No
 
 
 def _type_the_suspension(_services: Workloads, workload: Workload, said: str) -> None:
-    (line,) = {line.rpartition("type: ")[2] for line in said.splitlines() if '"suspend":true' in line}
+    (line,) = set(re.findall(r'kubectl .*"suspend":true.*', said))
     workload.cluster.run(*shlex.split(line))
     workload.reshape(job=SUSPENDED)
 
@@ -72,17 +73,17 @@ def obstacles_of(shape: Shape) -> list[Obstacle]:
     """A shape without any must go through at once."""
     writes_back = isinstance(shape.writer, WritesBack)
     possible = {
-        Obstacle("workload-managed", "atlasdb_kubernetes_paused", _pause_the_writer):
+        Obstacle("workload-managed", _pause_the_writer, ("atlasdb_kubernetes_paused",)):
             writes_back and shape.writer.tool,
-        Obstacle("hold-impossible", "Pause the tool", _pause_the_writer):
+        Obstacle("hold-impossible", _pause_the_writer):
             writes_back and not shape.writer.tool,
-        Obstacle("workload-denied", "raise the quota", _raise_the_quota):
+        Obstacle("workload-denied", _raise_the_quota, ("quota",)):
             shape.quota and not shape.quota.spare_secrets,
-        Obstacle("config-shared", '"suspend":true', _type_the_suspension):
+        Obstacle("config-shared", _type_the_suspension, ('"suspend":true',)):
             shape.job == SCHEDULED,
-        Obstacle("config-invalid", "atlasdb_kvs_overrides", _override_the_password):
+        Obstacle("config-invalid", _override_the_password, ("atlasdb_kvs_overrides",)):
             shape.password_placeholder,
-        Obstacle("config-not-writable", "Mount the file from", _mount_the_file):
+        Obstacle("config-not-writable", _mount_the_file):
             shape.origin == VARIABLE,
     }  # fmt: skip
     return [obstacle for obstacle, applies in possible.items() if applies]
@@ -110,7 +111,7 @@ def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workl
         run = play(services, playbook, wave)
         refused = {workload: found for workload in wave if not run.ok and (found := refusals_of(run, workload))[0]}
         # A writer's restart may come after the start. The run's last reading then finds its rollout, or no ready pod.
-        late = ("a rollout of {0.unit} is under way", "'verdict': node-unhealthy: {0.name}: {0.unit} has ")
+        late = ("workload-rollout: {0.name}: ", "'verdict': node-unhealthy: {0.name}: ")
         restarting = [one for one in wave if isinstance(one.shape.writer, Restarts)]
         restarted = [one for one in restarting for text in late if text.format(one) in " ".join(run.verdict)]
         assert run.ok or refused or restarted, run.tail
@@ -121,7 +122,7 @@ def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workl
             assert met and codes - besides == {obstacle.code for obstacle in met}, f"{workload.name}{run.tail}"
             assert workload.processes() == processes[workload], f"a pod of {workload.name} has stopped"
             for obstacle in met:
-                assert obstacle.advice in said, run.tail
+                assert all(name in said for name in obstacle.names), run.tail
                 obstacles[workload].remove(obstacle)
                 obstacle.way_on(services, workload, said)
         for workload in refused:

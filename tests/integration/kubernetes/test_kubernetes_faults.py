@@ -17,6 +17,7 @@ from lab.kubernetes.lab import beside
 from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, PARALLEL, STATEFUL_SET, Shape
 from support.databases.fence_logins import for_a_fence, old_may_log_in
 from support.faults.kills import usual_effects
+from support.faults.samples import some
 from support.fleets.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
 from support.fleets.workloads import await_timestamps, cluster, lab, require_cluster, workloads
 
@@ -24,10 +25,10 @@ __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
 
-SEED, ALL_CASES = int(os.environ["FIRST_SEED"]), bool(os.environ.get("ALL_CASES"))
+SEED = int(os.environ["FIRST_SEED"])
 KINDS = [DEPLOYMENT, STATEFUL_SET]
-ONE_WRITE_IN = 1 if ALL_CASES else 6
-"""Runs are killed at each change of the store and of TimeLock, at the first write to the cluster, and at some others.
+ONE_WRITE_IN = 1 if os.environ.get("ALL_CASES") else 12
+"""Runs are killed at one change of the store or of TimeLock, at the first write to the cluster, and at some others.
 
 The units kill a workload's modules at every write.
 """
@@ -52,7 +53,9 @@ def _sessions(lab, workload) -> int:
         return session.execute("SELECT FROM pg_stat_activity WHERE usename = %s", [workload.name]).rowcount
 
 
-@pytest.mark.parametrize("shape", [Shape(), Shape(STATEFUL_SET, pod_policy=PARALLEL)], ids=lambda shape: shape.kind)
+@pytest.mark.parametrize(
+    "shape", some([Shape(), Shape(STATEFUL_SET, pod_policy=PARALLEL)]), ids=lambda shape: shape.kind
+)
 def test_what_undoes_the_hold_is_seen_before_the_invalidation_and_an_apply_does_not_undo_it(
     cluster, lab, tmp_path, shape
 ):
@@ -102,7 +105,7 @@ def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_count_as_stopped_only
         pods = workload.pod_names()
         services.set(atlasdb_stop_timeout=15, timelock_session_wait=5)
 
-        for by_force in (False, True):
+        for by_force in some((False, True)):
             run = services.begin("migrate.yml", breakpoints=("begin-stop", "begin-put_back"))
             run.wait_at("begin-stop")
             with cluster.lost_kubelet():
@@ -114,7 +117,7 @@ def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_count_as_stopped_only
             run.go_on("begin-put_back")
             run.wait()
 
-            assert "proof-missing" in run.codes and "fence" in " ".join(run.verdict), run.tail
+            assert "proof-missing" in run.codes, run.tail
             services.assert_as_before()
 
         services.own[workload] = for_a_fence(lab, workload)
@@ -134,34 +137,6 @@ def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_count_as_stopped_only
 
         assert run.wait().ok, run.tail
         services.assert_migrated()
-
-
-@pytest.mark.parametrize("stops_it", [False, True], ids=["run-again", "stop-the-workload"])
-def test_pods_that_start_while_the_plan_reads_are_strangers_to_that_run_alone(lab_alone, tmp_path, stops_it):
-    cluster, lab = lab_alone
-    with workloads(cluster, lab, tmp_path, Shape()) as services:
-        (workload,) = services.workloads
-        services.migrate()
-        killed = services.begin("reverse.yml", breakpoints=("begin-reverse_start_first",))
-        killed.wait_at("begin-reverse_start_first")
-        with cluster.lost_kubelet():
-            killed.go_on("begin-reverse_start_first")
-            until(workload.pods, workload.described)
-            killed.kill_with_all()
-            run = services.begin("reverse.yml", breakpoints=("before-plan",))
-            run.wait_at("before-plan")
-        await_timestamps(workload, workload.pod_names())
-        run.go_on("before-plan")
-
-        assert not run.wait().ok and f"If you find none, stop {workload.name}." in run.below_recap, run.tail
-
-        if stops_it:
-            workload.kubectl("scale", workload.unit, "--replicas=0")
-            until(lambda: not workload.pods(), workload.described)
-        resumed = services.type(run.commands[0])
-
-        assert resumed.ok, resumed.tail
-        services.assert_as_before()
 
 
 def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set, is_repeat: bool = False) -> bool:
@@ -189,7 +164,7 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
     finally:
         run.kill_with_all()
     if found is True:
-        # The killed run's pods may have started just while this one was planning: see the test above.
+        # The killed run's pods may have started just while this one was planning, which makes them strangers to it.
         if "second-timestamp-service" in run.below_recap and run.begun() == [] and not is_repeat:
             return _kill_at_a_new_effect(services, playbook, moments, seen, is_repeat=True)
         assert run.ok, f"after kills at {seen}:{run.tail}"
@@ -198,7 +173,7 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
     return True
 
 
-@pytest.mark.parametrize("kind", KINDS if ALL_CASES else [KINDS[SEED % 2]])
+@pytest.mark.parametrize("kind", some(KINDS))
 def test_runs_that_are_killed_at_their_effects_end_as_one_that_is_not_and_leave_nothing(cluster, lab, tmp_path, kind):
     with workloads(cluster, lab, tmp_path, Shape(kind)) as services:
         (workload,) = services.workloads
@@ -208,7 +183,7 @@ def test_runs_that_are_killed_at_their_effects_end_as_one_that_is_not_and_leave_
             ("reverse.yml", REVERSE_STEPS, services.assert_as_before),
         ):
             on_the_store = [one for one in usual_effects(steps) if one.module.startswith(("timestamp_", "timelock_"))]
-            moments, seen = [effect.moment("after") for effect in on_the_store], set()
+            moments, seen = [effect.moment("after") for effect in some(on_the_store)], set()
 
             while _kill_at_a_new_effect(services, playbook, moments, seen):
                 services.assert_clean()

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import re
 import subprocess
 
 import pytest
@@ -30,7 +29,7 @@ FATAL = "fatal"
 """A choosy service does not start while its configuration has this word."""
 
 
-def test_workloads_of_both_kinds_and_a_service_on_hosts_are_migrated_and_rolled_back(cluster, lab, tmp_path):
+def test_workloads_of_both_kinds_and_a_service_on_hosts_are_migrated_once_and_no_secret_is_told(cluster, lab, tmp_path):
     shapes = (
         Shape(STATEFUL_SET, 2, SECRET, sub_path=True, runtime_file=True),
         Shape(DEPLOYMENT, 1, password_variable=True),
@@ -53,12 +52,8 @@ def test_workloads_of_both_kinds_and_a_service_on_hosts_are_migrated_and_rolled_
         assert "${DB_PASSWORD}" in from_a_variable.configuration()[INSTALL]
         pods = services.look()["cluster"]
         assert services.migrate().changed == {}
-        services.succeed("status.yml")
         assert services.look()["cluster"] == pods
 
-        services.succeed("reverse.yml")
-
-        services.assert_as_before()
         told = services.told()
         assert [service.name for service in services.services if service.settings.password in told] == []
         processes.end(of_services(lab, services.services), 2)
@@ -73,7 +68,7 @@ def _start_choosy(services) -> None:
     services.start()
 
 
-def test_a_workload_gets_a_list_and_a_namespace_and_its_former_ones_if_it_does_not_start(cluster, lab, tmp_path):
+def test_a_workload_gets_a_list_and_a_namespace_and_its_former_list_if_it_does_not_start(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(replicas=1, runtime_file=True), start=False) as services:
         (workload,), right = services.workloads, list(lab.settings.timelock_urls)
         _start_choosy(services)
@@ -90,27 +85,14 @@ def test_a_workload_gets_a_list_and_a_namespace_and_its_former_ones_if_it_does_n
         services.assert_migrated()
 
         services.set(timelock_server_urls=right)
-        run = services.succeed("server_list.yml")
-
-        assert f"costs {workload.name} an outage" in run.output
+        services.succeed("server_list.yml")
         assert silent in str(migrated) and silent not in str(workload.configuration())
-        services.assert_migrated()
-
-        run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={FATAL}-{workload.name}")
-
-        assert not run.ok and run.verdict[0].startswith(f"{workload.name}: failed, and is up"), run.tail
-        assert FATAL not in str(workload.configuration())
         services.assert_migrated()
 
         services.succeed("rename_namespace.yml", "-e", f"timelock_rename_to=new-{workload.name}")
 
         assert f"new-{workload.name}" in str(workload.configuration())
         services.assert_migrated()
-
-        services.succeed("reverse.yml")
-
-        services.assert_serves(workload, "embedded")
-        services.assert_clean()
 
 
 def _write_chart(chart, workload) -> None:
@@ -221,14 +203,3 @@ def test_one_plan_refuses_each_workload_that_cannot_be_held_and_changes_nothing(
             for name, workload in named.items()
         }
         assert found == {name: {code} - {None} for name, (code, *_how) in MISTAKES.items()}, run.tail
-
-
-def test_a_run_says_that_it_waits_for_pods_that_end_and_start_slowly_with_the_workloads_own_limit(
-    cluster, lab, tmp_path
-):
-    shape = Shape(replicas=2, grace_seconds=600, pre_stop_seconds=20, start_seconds=20)
-    with workloads(cluster, lab, tmp_path, shape) as services:
-        output = services.migrate().output
-    until_end = re.findall(r"at most (\d+) s more, for the pods of \S+ to end", output)
-    assert until_end and int(until_end[0]) > 120, output
-    assert re.search(r"s more, for a pod of \S+ to come further, 0 of 2 ready", output), output

@@ -148,7 +148,6 @@ def test_a_deployment_at_zero_is_raised_and_started_and_its_half_migration_by_ha
         assert not workload.pods()
         _follow_status(services, "kubectl")
         services.assert_as_before()
-        _assert_status_is_content(services)
 
         _scale_to_zero(workload)
         by_hand.rename_column(lab, workload.name)

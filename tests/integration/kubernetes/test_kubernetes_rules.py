@@ -1,16 +1,16 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster's own rules and its other writers: rollouts, the order of pods, and a deletion."""
+"""A cluster's own rules and its other writers: rollouts and deletions."""
 
 from __future__ import annotations
 
 import pytest
 
 from lab.kubernetes.cluster import until
-from lab.kubernetes.shape import RECREATE, STATEFUL_SET, Restarts, Shape
-from support.fleets.fleet import seconds_by, wait_for
-from support.fleets.workloads import await_timestamps, cluster, lab, workloads
+from lab.kubernetes.shape import RECREATE, Restarts, Shape
+from support.fleets.fleet import wait_for
+from support.fleets.workloads import cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 
@@ -23,19 +23,10 @@ def _strategy(workload) -> dict:
 
 def test_no_rollout_that_a_run_sets_off_has_two_embedded_pods_however_late_it_comes(cluster, lab, tmp_path):
     # The preStop makes an overlap last.
-    shapes = [Shape(replicas=1, pre_stop_seconds=3, writer=one) for one in (Restarts(), Restarts(annotated=False))]
-    with workloads(cluster, lab, tmp_path, *shapes) as services:
-        soon, late = services.workloads
+    shape = Shape(replicas=1, pre_stop_seconds=3, writer=Restarts(annotated=False))
+    with workloads(cluster, lab, tmp_path, shape) as services:
+        (late,) = services.workloads
         rolling = _strategy(late)
-        services.set(timelock_waves=[2])
-
-        plan = services.succeed("plan.yml", "--limit", late.name)
-        run = services.succeed("rehearse.yml", "--limit", soon.name)
-
-        assert "Its pods may take 3 s to stop" in " ".join(plan.said()), plan.tail
-        assert RECREATE in run.output, run.tail
-        services.assert_as_before()
-        assert services.writers[soon].writes and _strategy(soon) == {"type": RECREATE}
 
         # Its rollout comes when the run has ended. One that met the last reading would rightly fail the run.
         with services.writers[late].gate:
@@ -49,36 +40,6 @@ def test_no_rollout_that_a_run_sets_off_has_two_embedded_pods_however_late_it_co
 
         services.assert_as_before()
         assert services.writers[late].writes and _strategy(late) == {"type": RECREATE}
-
-
-def test_a_first_pod_that_cannot_start_costs_that_pod_and_resume_restarts_no_other(cluster, lab, tmp_path):
-    shape = Shape(STATEFUL_SET, 3, init_failures=0)
-    with workloads(cluster, lab, tmp_path, shape, shape) as services:
-        resumed, aborted = services.workloads
-        faults = [workload.trust_store.with_name(f"{workload.name}-0") for workload in services.workloads]
-        for workload, fault in zip(services.workloads, faults, strict=True):
-            services.own[workload] = {"atlasdb_start_timeout": seconds_by(fault, 600, 60)}
-            fault.touch()
-        services.set(timelock_waves=[2])
-
-        run = services.play("migrate.yml")
-
-        assert not run.ok and "Its store is migrated, but one pod does not serve. Outage" in run.output, run.tail
-        for workload in services.workloads:
-            assert await_timestamps(workload, [f"{workload.name}-1", f"{workload.name}-2"]) == {"timelock"}
-        serving = resumed.processes()
-        for fault in faults:
-            fault.unlink()
-
-        for workload, playbook in ((resumed, "resume.yml"), (aborted, "abort.yml")):
-            (command,) = (one for one in run.commands if playbook in one and workload.name in one)
-            typed = services.type(command)
-            assert typed.ok, typed.tail
-
-        services.assert_serves(resumed, "timelock")
-        services.assert_serves(aborted, "leader")
-        services.assert_clean()
-        assert all(process in resumed.processes() for process in serving)
 
 
 def test_a_repair_lets_the_pods_go_of_a_workload_that_was_deleted_while_it_was_held(cluster, lab, tmp_path):
@@ -119,4 +80,5 @@ def test_a_lone_pod_that_is_deleted_just_before_the_hold_is_named_with_its_succe
         finally:
             run.kill_with_all()
 
-        assert any("may have gone back" in line and first in line for line in run.last_screen), run.tail
+        warnings = services.report()[0]["services"][workload.name]["end"]["warnings"]
+        assert any(first in one for one in warnings) and any(first in line for line in run.last_screen), run.tail

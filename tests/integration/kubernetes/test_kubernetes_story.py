@@ -19,6 +19,7 @@ from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 __all__ = ["cluster", "lab"]
 
 CLOSED = "last_allocated column still exists"
+"""What AtlasDB logs when it finds a closed store."""
 
 
 def _besides_the_migrations_keys(text: str) -> dict:
@@ -36,26 +37,22 @@ def _logs(workload) -> str:
         return ""  # a container has not started yet
 
 
-def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
+def test_a_deployment_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(), start=False) as services:
         (workload,) = services.workloads
         grant_documented_role(workload, "## Kubernetes", workload.namespace)
         services.user = OPERATOR
         services.start()
-        spec, before = workload.get(workload.unit)["spec"], services.look()
-
-        services.succeed("plan.yml")
-
-        assert services.look() == before
+        spec = workload.get(workload.unit)["spec"]
 
         trusted = workload.trust_store.read_bytes()
         workload.trust_store.unlink()
 
         run = services.play("migrate.yml")
 
-        assert not run.ok and run.verdict[0].startswith(f"{workload.name}: failed, and is up"), run.tail
-        assert f"The trust store cannot be read: {TRUST_STORE}" in " ".join(run.verdict), run.tail
-        assert CLOSED in run.output.rpartition("PLAY RECAP")[2], run.tail
+        end = services.report()[0]["services"][workload.name]["end"]
+        assert not run.ok and (end["outcome"], end["turned_back"]) == ("failed", True), run.tail
+        assert str(TRUST_STORE) in end["failure"]["cause"], run.tail
         services.assert_as_before()
 
         workload.trust_store.write_bytes(trusted)

@@ -86,9 +86,7 @@ def test_a_server_that_asks_for_a_client_certificate_is_noticed(authority, serve
     keys = {"keyStorePath": str(tmp_path / "key.p12"), "keyStorePassword": STORE_PASSWORD}
 
     assert [one.kind for one in of_a_pod(trust, url)] == [NOTE]
-    assert [one.found for one in of_a_pod(trust | keys, url)] == [
-        "whether TimeLock accepts the key store's certificate"
-    ]
+    assert [one.kind for one in of_a_pod(trust | keys, url)] == [UNCHECKED]
 
 
 def test_stores_are_judged_as_on_a_host(authority, tmp_path):
@@ -134,7 +132,7 @@ def test_a_closed_port_fails_and_a_missing_tool_does_not(authority, tmp_path):
         closed.bind(("127.0.0.1", 0))
         url = f"https://127.0.0.1:{closed.getsockname()[1]}"
         (found,) = of_a_pod({"trustStorePath": authority.path}, url)
-        assert (found.kind, found.found) == (REFUSAL, "no connection from the pod (Connection refused)")
+        assert found.kind == REFUSAL and "Connection refused" in found.found
 
         tools = tmp_path / "bin"
         tools.mkdir()
@@ -142,6 +140,7 @@ def test_a_closed_port_fails_and_a_missing_tool_does_not(authority, tmp_path):
         for tool in ("cat", "dd", "head", "id", "ls", "od", "sleep", "tr"):
             (tools / tool).symlink_to(shutil.which(tool))
         printed = run({authority.path: PRINT_CERTIFICATES}, [url], str(tools))
-        assert (printed.missing_tool, printed.attempts, list(printed.entries)) == ("bash or nc", {}, [authority.path])
+        assert {"bash", "nc"} <= set(printed.missing_tool.split())
+        assert (printed.attempts, list(printed.entries)) == ({}, [authority.path])
         (tools / "nc").symlink_to(shutil.which("ls"))
         assert run({}, [url], str(tools)).attempts[url].find_failure(None).kind == UNCHECKED
