@@ -47,7 +47,7 @@ def test_the_readmes_service_is_migrated_while_the_leader_is_killed_and_is_resto
         with services.paused("begin-fast_forward") as run:
             leader = wait_for(lab.timelock.find_leader, "TimeLock has no leader")
             leader.run("kill", "-KILL", (leader.root / SERVER_PID_FILE).read_text().strip())
-        assert run.ok and run.verdict[0].startswith("orders: migrated, "), run.tail
+        assert run.ok and services.end_of(orders)["outcome"] == "migrated", run.tail
         TELL(run.verdict[0])
         services.assert_migrated()
         _assert_read_back(services, rehearsed)

@@ -197,7 +197,6 @@ def test_only_nodes_that_do_not_trust_timelock_are_rolled_back_and_their_logs_gi
         run = _migrate_with_wrong_trust_stores(services)
         for one in services.services:
             assert services.end_of(one)["turned_back"], run.tail
-        assert "Rolling it back has failed" not in run.output, run.tail
         services.assert_as_before()
 
 

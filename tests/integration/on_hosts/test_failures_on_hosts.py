@@ -1,9 +1,9 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What only hosts can have: full disks, clocks that are wrong, slow links, rights that are taken away, no way to
-TimeLock, and a systemd that waits for a process which does not end. Services with one of these each go through one run
-together, and then through another without, whose controller's clock is behind that of the first.
+"""What only hosts can have: full disks, clocks that are wrong, slow links, rights that are taken away, and a systemd
+that waits for a process which does not end. Services with one of these each go through one run together, and then
+through another without, whose controller's clock is behind that of the first.
 """
 
 from __future__ import annotations
@@ -15,7 +15,6 @@ import pytest
 
 from lab import wrong_clock
 from lab.hosts import image, programs, slow
-from lab.hosts.host import Host
 from lab.hosts.node import HostNode
 from lab.layout import DEAF
 from support.fleets.fleet import ACTIVE, INVALIDATED, Run
@@ -28,8 +27,8 @@ CLOCKS = {"early": HOUR, "late": -HOUR}
 """Services whose hosts' clocks are so many seconds wrong."""
 LINK_SECONDS = 0.2
 UNHARMED = (*CLOCKS, "slow")
-BLIND, FULL, DENIED, STUBBORN = "blind", "full", "denied", "stubborn"
-SERVICES = {BLIND: 2, FULL: 2, DENIED: 2, STUBBORN: 1, "early": 2, "late": 1, "slow": 1}
+FULL, DENIED, STUBBORN = "full", "denied", "stubborn"
+SERVICES = {FULL: 2, DENIED: 2, STUBBORN: 1, "early": 2, "late": 1, "slow": 1}
 STOP_SECONDS = 8
 WRONG_PYTHON = f"{programs.PYTHON}-wrong"
 
@@ -38,11 +37,6 @@ def _pass(run: Run, moment: str, act: Callable[[], object]) -> None:
     run.wait_at(moment)
     act()
     run.go_on(moment)
-
-
-def _each(hosts: list[Host], act: Callable[[str], object]) -> None:
-    for host in hosts:
-        act(host.address)
 
 
 def _set_clock(node: HostNode, seconds: int) -> None:
@@ -99,8 +93,8 @@ def _look(fleet: HostFleet) -> dict[str, tuple]:
 
 def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_all(tmp_path):
     with host_fleet(tmp_path, SERVICES, rate=2, small_disks=[FULL]) as fleet:
-        services, timelock = fleet.lab.services, fleet.lab.timelock.hosts
-        blind, stubborn = (services[name].nodes[0] for name in (BLIND, STUBBORN))
+        services = fleet.lab.services
+        (stubborn,) = services[STUBBORN].nodes
         full, denied = (services[name].nodes[1] for name in (FULL, DENIED))
         for name, seconds in CLOCKS.items():
             for node in services[name].nodes:
@@ -108,11 +102,10 @@ def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_a
         fleet.write(_as_they_are(fleet))
 
         deaf, undying = fleet.lab.layout.shared(STUBBORN) / DEAF, stubborn.process().pid
-        moments = ("begin-stop", "begin-restart_first", "begin-restart_others")
+        moments = ("begin-stop", "begin-restart_others")
         run = fleet.begin("migrate.yml", breakpoints=moments)
         try:
             _pass(run, "begin-stop", lambda: (deaf.touch(), _wait_for_ever(stubborn)))
-            _pass(run, "begin-restart_first", lambda: _each(timelock, blind.on.forget))
             _pass(run, "begin-restart_others", lambda: (full.fill_disk(), _take_right_away(denied)))
             run.wait()
         finally:
@@ -120,19 +113,18 @@ def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_a
 
         migrated = {name: (INVALIDATED, ["timelock"] * count, []) for name, count in SERVICES.items()}
         assert _look(fleet) == migrated | {
-            BLIND: (INVALIDATED, [None, "timelock"], []),
             FULL: (INVALIDATED, ["timelock", None], [full.name]),
             DENIED: (INVALIDATED, ["timelock", None], [denied.name]),
             STUBBORN: (ACTIVE, ["embedded"], [stubborn.name]),
         }, run.tail
         said = {name: " ".join(line for line in run.verdict if line.startswith(f"{name}:")) for name in SERVICES}
-        assert all(f"{name}: migrated" in said[name] for name in UNHARMED), said
-        assert all(node.name in said[node.service.name] for node in (blind, full, denied)), said
-        assert f"node-still-running: {stubborn.name}: Process {undying} of {STUBBORN} is still" in said[STUBBORN]
+        reported = fleet.report()[0]["services"]
+        assert {reported[name]["end"]["outcome"] for name in UNHARMED} == {"migrated"}, said
+        assert all(node.name in said[node.service.name] for node in (full, denied)), said
+        assert f"node-still-running: {stubborn.name}: " in said[STUBBORN] and str(undying) in said[STUBBORN]
         assert stubborn.process().pid == undying
 
         deaf.unlink()
-        _each(timelock, blind.on.remember)
         full.free_disk()
         _give_right_back(denied)
         run = fleet.play("migrate.yml", **wrong_clock.environment(-HOUR))

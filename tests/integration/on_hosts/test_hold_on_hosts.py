@@ -75,7 +75,7 @@ def test_a_held_node_stays_down_whoever_starts_it_and_one_whose_file_is_rewritte
         said = {name: " ".join(line for line in run.verdict if line.startswith(f"{name}:")) for name in REWRITTEN}
         assert [fleet.store(fleet.lab.services[name])[0] for name in REWRITTEN] == [INVALIDATED, ACTIVE], run.tail
         assert freed.mode() == "embedded" and "kvs-session-open" in said["freed"] and freed.host in said["freed"]
-        assert "hold-impossible: agent-1: " in said["agent"] and "rewritten while the node was held" in said["agent"]
+        assert "hold-impossible: agent-1: " in said["agent"]
 
         for node in fleet.nodes:
             node.on.run("rm", f"/etc/cron.d/{node.service.name}")

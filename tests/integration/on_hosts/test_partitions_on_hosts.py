@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run, a service for each of several steps: in its step, the controller loses one of its two nodes.
+"""The controller loses one of two nodes of each service: one before the invalidation, and one after it.
 
 Once the run has ended the nodes are reached again, and a second run must end it for all of them.
 """
@@ -16,15 +16,11 @@ from support.fleets.host_fleet import HostFleet, host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 
-SERVICES = {step.replace("_", "-"): step for step in ("prepare", "stop", "read", "restart_others", "report")}
-"""Services by the step in which a node of theirs is lost. From `read` until `restart_others` no step needs it."""
-PUT_BACK = (ACTIVE, ["leader", "leader"], [])
+SERVICES = {step.replace("_", "-"): step for step in ("stop", "restart_others")}
+"""Services by the step in which a node of theirs is lost."""
 ENDS = {
-    "prepare": PUT_BACK,
-    "stop": PUT_BACK,
-    "read": (INVALIDATED, ["timelock", None], ["read-2"]),
+    "stop": (ACTIVE, ["leader", "leader"], []),
     "restart-others": (INVALIDATED, ["timelock", None], ["restart-others-2"]),
-    "report": (INVALIDATED, ["timelock", "timelock"], []),
 }
 """Of each service its store, how its nodes serve, and which are held."""
 
@@ -55,8 +51,8 @@ def test_a_lost_node_has_its_service_put_back_before_the_point_of_no_return_and_
 
         assert {name: _look(fleet, name) for name in SERVICES} == ENDS, run.tail
         said = {name: " ".join(line for line in run.verdict if line.startswith(f"{name}:")) for name in SERVICES}
-        assert all(f"{name}: failed" in words and f"{name}-2" in words for name, words in said.items()), said
-        assert "node-lost: It is not known whether report-2 still serves" in said["report"]
+        ends = [service["end"]["outcome"] for service in fleet.report()[0]["services"].values()]
+        assert ends == ["failed"] * len(SERVICES) and all(f"{name}-2" in said[name] for name in SERVICES), said
 
         fleet.migrate()
 

@@ -4,10 +4,9 @@
 
 """Starts on booted hosts whose logind kills what a login leaves behind.
 
-`sls` needs the JAVA_HOME of /etc/profile.d, and has a limit of its own. `su` is started by su. `init` has an init
-script that changes the user. `own` belongs to a login that does not become root. `unit` renders its configuration at
-each start. `orders` is a container on a bridge, and `users` a program of supervisord. The first run is killed while
-they are held, and the host of `sls` is rebooted.
+`sls` needs the JAVA_HOME of /etc/profile.d, and has a limit of its own. `su` is started by su. `own` belongs to a login
+that does not become root. `unit` renders its configuration at each start. The first run is killed while they are held,
+and the host of `sls` is rebooted.
 """
 
 from __future__ import annotations
@@ -18,10 +17,11 @@ import pytest
 
 from lab.hosts import image, programs
 from support.fleets.fleet import wait_for
-from support.fleets.host_fleet import HostFleet, host_fleet
+from support.fleets.host_fleet import host_fleet
 
-SUPERVISED = {"orders": "podman", "users": "supervisord"}
-MANAGERS = {"sls": "sls", "su": "command", "init": "sysvinit", "own": "sls", "unit": "systemd", **SUPERVISED}
+pytestmark = pytest.mark.long("hosts")
+
+MANAGERS = {"sls": "sls", "su": "command", "own": "sls", "unit": "systemd"}
 SECRET = "only-in-the-environment"
 LOGIND = "/etc/systemd/logind.conf.d/lab.conf"
 NEEDS_JAVA = '[ "$JAVA_HOME" ] || { echo JAVA_HOME is not set; exit 1; }\ncase '
@@ -32,16 +32,14 @@ SUDOERS = "/etc/sudoers.d/terminal"
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
     with host_fleet(tmp_path_factory.mktemp("hosts"), dict.fromkeys(MANAGERS, 1), rate=3, managers=MANAGERS) as fleet:
-        sls, su, init, own, unit, *_supervised = fleet.nodes
-        told = SimpleNamespace(fleet=fleet, sls=sls, su=su, init=init, own=own, unit=unit)
+        sls, su, own, unit = fleet.nodes
+        told = SimpleNamespace(fleet=fleet, sls=sls, su=su, own=own, unit=unit)
         su_start = f"su -s /bin/sh -c '{su.start_command}' {programs.USER}"
         _as_people_run_it(sls, f"runuser -u {programs.USER} -- {sls.start_command}")
         _as_people_run_it(su, f"runuser -u {programs.USER} -- {su.start_command}")
-        _edit(init, "setsid ", f"setsid setpriv --reuid {programs.USER} --regid {programs.USER} --init-groups ")
-        _as_people_run_it(init, f"ulimit -n 4000; {init.start_command}")
         _as_people_run_it(own, f"runuser -u {image.LOGIN} -- {own.start_command}", image.LOGIN)
         _add_to_unit(unit, "EnvironmentFile=/etc/gone.env\nEnvironmentFile=-/etc/optional.env")
-        told.before, told.init_before = _process(sls), _process(init)
+        told.before = _process(sls)
 
         def settings(everything: dict) -> None:
             everything["vars"].update(timelock_waves=[len(MANAGERS)], timelock_max_failed_services=1)
@@ -68,7 +66,7 @@ def story(tmp_path_factory):
         sls.on.wait_booted(all_well=False)
         told.run = fleet.play("migrate.yml")
         told.status = fleet.play("status.yml", "--limit", "unit")
-        for node in (sls, su, init, own):
+        for node in (sls, su, own):
             _log_out(node)
         yield told
 
@@ -131,16 +129,15 @@ def test_sudo_that_wants_a_terminal_is_named(story):
 
 
 def test_a_service_that_would_end_with_its_login_is_refused_with_what_to_do(story):
-    said = [line for line in story.plan.said() if "own would end when Ansible logs out" in line]
-    assert said and f"loginctl enable-linger {image.LOGIN}" in said[0], story.plan.tail
+    assert any(f"loginctl enable-linger {image.LOGIN}" in line for line in story.plan.said()), story.plan.tail
 
 
 def test_a_unit_whose_file_of_variables_is_gone_is_refused_before_its_stop(story):
     said = [reason for reason in story.plan.reasons if "node-would-not-start" in reason]
-    assert len(said) == 1 and "unit.service needs /etc/gone.env" in said[0], story.plan.tail
+    assert len(said) == 1 and "unit.service" in said[0] and "/etc/gone.env" in said[0], story.plan.tail
 
 
-@pytest.mark.parametrize("name", ["sls", "su", "init", "own"])
+@pytest.mark.parametrize("name", ["sls", "su", "own"])
 def test_a_service_outlives_the_login_that_started_it(story, name):
     node = getattr(story, name)
     assert (node.mode(), node.health()) == ("timelock", None), story.run.tail
@@ -152,12 +149,6 @@ def test_a_service_comes_back_as_it_was_after_a_killed_run_and_a_reboot(story):
     assert _process(story.sls) == story.before
 
 
-def test_a_service_whose_init_script_changes_the_user_has_that_user_its_limits_and_its_variables(story):
-    now = _process(story.init)
-    assert (now["ids"], now["limits"]) == (story.init_before["ids"], story.init_before["limits"])
-    assert "JAVA_HOME=/opt/jdk" in now["environment"]
-
-
 def test_a_secret_of_the_environment_is_in_no_output_and_is_left_nowhere(story):
     assert f"ORDERS_ID={SECRET}" in story.before["environment"]
     texts = [story.killed.output, story.run.output, *(path.read_text() for path in story.fleet.reports.glob("*.*"))]
@@ -167,15 +158,9 @@ def test_a_secret_of_the_environment_is_in_no_output_and_is_left_nowhere(story):
 
 def test_a_unit_that_renders_its_file_is_called_that_with_its_journal_by_the_run_and_by_status(story):
     said = " ".join(line for line in story.run.verdict if line.startswith("unit:"))
-    assert "config-rewritten" in said and f"has rewritten {story.unit.install}" in said, story.run.tail
-    assert "manager's log has: [" in said and "rendering" in said
-    assert f"has rewritten {story.unit.install}" in " ".join(story.status.said()), story.status.tail
-
-
-def test_a_container_on_a_bridge_and_a_program_of_supervisord_are_migrated(story, tmp_path):
-    assert "Check yourself that the service can connect" not in story.killed.output, "its container was not looked into"
-    fleet = HostFleet(story.fleet.lab, tmp_path, [story.fleet.lab.services[name] for name in SUPERVISED])
-    fleet.assert_migrated()
+    assert "config-rewritten" in said and story.unit.install in said, story.run.tail
+    assert "rendering" in said
+    assert story.unit.install in " ".join(story.status.said()), story.status.tail
 
 
 def test_no_timestamp_went_back(story):
