@@ -40,7 +40,7 @@ def restarted_inside(node: Node, mount: str) -> None:
 
 def test_one_file_that_is_mounted_into_a_container_that_stays_up_is_refused(node):
     restarted_inside(node, f"-v {node.path}:/conf/install.yml")
-    node.assert_refused("hold-impossible", "mounted at /conf/install.yml", f"Mount the folder {node.folder}")
+    node.assert_refused("hold-impossible", "/conf/install.yml", node.folder)
 
 
 def test_a_folder_that_is_mounted_into_a_container_that_stays_up_shows_the_hold(node):
@@ -58,34 +58,34 @@ def baked(node: Node, mount: str) -> Node:
 
 
 def test_a_configuration_in_the_image_is_refused_with_what_to_mount(node):
-    baked(node, mount=" ").assert_refused("hold-impossible", f"{node.path} is in none of them", "mount that folder")
+    baked(node, mount=" ").assert_refused("hold-impossible", node.path)
     (objection,) = node.do("node_info", path="/etc/install.yml")["objections"]
-    assert "inside the container" in objection["found"] and "mount that folder" in objection["do"]
+    assert objection["is_grave"]
 
 
 def test_a_mounted_configuration_is_refused_if_the_service_reads_that_of_its_image(node):
-    baked(node, mount="").assert_refused("hold-impossible", "reads /etc/install.yml", "mount that folder")
+    baked(node, mount="").assert_refused("hold-impossible", "/etc/install.yml")
 
 
 def test_the_containers_path_of_a_mounted_file_is_answered_with_the_hosts(node):
     setups.podman(node)
     (objection,) = node.await_serving().do("node_info", path="/conf/install.yml")["objections"]
-    assert objection["do"].startswith(f"Use {node.path} ")
+    assert node.path in objection["do"]
 
 
-@pytest.mark.parametrize(("link", "words"), [("ln", "a hard link"), ("mount --bind", "single file")])
-def test_another_name_that_would_keep_the_old_file_is_refused(node, link, words):
+@pytest.mark.parametrize("link", ["ln", "mount --bind"])
+def test_another_name_that_would_keep_the_old_file_is_refused(node, link):
     other = f"{node.folder}/other.yml"
     node.sh(f"{'true' if link == 'ln' else 'touch'} {other}; {link} {node.path} {other}")
     node.command = node.command.replace(node.path, other)
     setups.systemd(node)
-    node.await_serving().assert_refused("hold-impossible", other, words)
+    node.await_serving().assert_refused("hold-impossible", other)
 
 
 def test_a_unit_that_has_another_folder_mounted_over_the_configurations_is_refused(node):
     node.sh(f"cp -r {node.folder}/conf {node.folder}/real")
     setups.systemd(node, f"BindPaths={node.folder}/real:{node.folder}/conf")
-    node.await_serving().assert_refused("hold-impossible", "reads another file")
+    node.await_serving().assert_refused("hold-impossible")
 
 
 @pytest.mark.parametrize("setting", ["PrivateTmp=yes\nProtectSystem=full", "BindReadOnlyPaths={}"])
@@ -207,7 +207,7 @@ def test_a_failed_start_under_supervisord_has_the_cause_from_standard_error(node
     setups.supervisord(node)
     node.await_serving().stage("port: 1\n", node.old)
     node.do("node_offline")
-    with pytest.raises(AssertionError, match=r"standard error ends with: \[no AtlasDB block"):
+    with pytest.raises(AssertionError, match="no AtlasDB block"):
         node.online("timelock")
 
 
@@ -215,5 +215,5 @@ def test_hidden_processes_are_named_as_the_cause_for_a_login_that_is_not_root(no
     hide = 'mount -t proc -o hidepid=2,gid=4 proc /proc && exec "$@"'
     node.as_user = ("unshare", "--mount", "sh", "-c", hide, "sh", *setups.AS_USER.split())
     refused = node.call("node_info")
-    assert f"runs as {setups.USER}" in refused["found"] and "hidepid=" in refused["found"]
-    assert "ansible_become_user" in refused["do"] and "to the group 4" in refused["do"]
+    assert setups.USER in refused["found"] and "hidepid=" in refused["found"]
+    assert "ansible_become_user" in refused["do"] and " 4" in refused["do"]

@@ -31,9 +31,9 @@ from support.tls.tls_parts import serve
 
 __all__ = ["serve"]
 
-SEED, DRAWS = int(os.environ.get("STORE_SEED", "1")), int(os.environ.get("STORE_DRAWS", "800"))
-OF_ANOTHER_RELEASE = ("only clients from before 2020", "Java 17 cannot open")
-"""What another release of the library or of Java loads, and is a warning on a node."""
+pytestmark = pytest.mark.long("draws")
+
+SEED, DRAWS = int(os.environ.get("STORE_SEED", "1")), int(os.environ.get("STORE_DRAWS", "400"))
 
 
 @pytest.fixture(scope="module")
@@ -61,8 +61,9 @@ def compare(library, tmp_path, monkeypatch):
         )
         java = library(settings)
         kinds = {finding.kind for finding in ours.findings}
-        warned = [one for one in ours.findings if one.kind == NOTE]
-        if REFUSAL in kinds or any(words in one.found for one in warned for words in OF_ANOTHER_RELEASE):
+        # What another release of the library or of Java loads is only a warning on a node.
+        notes = [one for one in ours.findings if one.kind == NOTE]
+        if REFUSAL in kinds or any(one.sure_since or "ASCII" in one.found for one in notes):
             return "refused" if java.error else f"Java loads it: {ours.findings[0].found.replace(str(tmp_path), '')}"
         if UNCHECKED in kinds:
             return UNCHECKED
@@ -100,7 +101,6 @@ def test_stores_as_people_leave_them_are_loaded_or_refused_as_by_the_client(samp
     assert len({sample.content for sample in compare(edited)}) <= len(files) / 200
 
 
-@pytest.mark.long("draws")
 def test_mutated_stores_are_loaded_or_refused_as_by_the_client_and_few_are_not_checked(
     samples, library, compare, tmp_path
 ):

@@ -43,7 +43,7 @@ def test_a_stop_that_ends_other_containers_is_told_and_refused_if_one_is_a_datab
     name = project(node, beside={"other": {**IDLE, "command": f"bash -c 'exec -a {program} sleep 3600'"}})
     under_a_unit(node, up_and_down("--abort-on-container-exit"), name)
     is_grave, said = objection(node)
-    assert is_grave == is_store and f"also stops the container {node.name}-other-1" in said
+    assert is_grave == is_store and f"{node.name}-other-1" in said
 
 
 def test_a_container_that_is_named_by_its_id_outlasts_its_removal(node):
@@ -80,7 +80,7 @@ def test_a_container_that_ends_under_a_unit_that_stays_active_gives_its_cause_an
     under_a_unit(node, up_and_down("-d") + "Type=oneshot\nRemainAfterExit=yes")
     node.await_serving()
     licence.unlink()
-    with pytest.raises(AssertionError, match=r"has printed: \[cat: /conf/licence: No such file"):
+    with pytest.raises(AssertionError, match="cat: /conf/licence: No such file"):
         migrate(node)
     licence.touch()
     assert node.online("timelock")["started"] and node.serves()

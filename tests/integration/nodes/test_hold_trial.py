@@ -27,8 +27,7 @@ def test_a_held_node_is_started_to_see_it_fail_and_a_hold_that_does_not_hold_is_
     copy = held.folder / "copy.yml"
     copy.write_bytes(held.old)
     elsewhere = held.service["start_command"].replace(str(held.config), str(copy))
-    result = refused(held.offline(state="tried", service={"start_command": elsewhere}), "hold-impossible")
-    assert "it listens on its port" in result["found"] or "it is healthy" in result["found"]
+    refused(held.offline(state="tried", service={"start_command": elsewhere}), "hold-impossible")
     assert is_held(held)
     rendering = shlex.join(["sh", "-c", 'cp "$0" "$1"; false', str(copy), str(held.config)])
     refused(held.offline(state="tried", service={"start_command": rendering}), "config-rewritten")

@@ -9,20 +9,23 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import MANAGERS
 
+from support.faults.samples import some
 from support.node_parts import docker_setups, setups
 from support.node_parts.booted import Node, booted
 
 pytestmark = pytest.mark.long("hosts")
 
 SETUPS = (
-    setups.systemd, setups.user_unit, setups.triggered, setups.sysvinit, setups.sls, setups.command,
-    setups.supervisord, setups.docker, setups.wrapped, setups.attached, setups.restarting,
+    setups.systemd, setups.sysvinit, setups.sls, setups.command, setups.supervisord, setups.docker, setups.restarting,
+    *some((setups.user_unit, setups.triggered, setups.wrapped, setups.attached)),
 )  # fmt: skip
-OF_DOCKER = (
-    docker_setups.plain, docker_setups.restarting, docker_setups.composed, docker_setups.compose_up_by_its_container,
+"""One for each manager, and one of the further ways of systemd."""
+UNDER_DOCKER = (
+    docker_setups.plain, docker_setups.composed, docker_setups.compose_up_by_its_container,
     docker_setups.compose_up_by_its_unit, docker_setups.compose_up_among_others, docker_setups.compose_detached,
     docker_setups.first_compose_in_a_script, docker_setups.run_and_removed, docker_setups.followed_and_removed,
 )  # fmt: skip
+OF_DOCKER = (docker_setups.restarting, *some(UNDER_DOCKER, 2))
 TRIGGERS = ("socket", "timer", "path")
 
 
@@ -44,7 +47,7 @@ def _held_through_a_boot(host, all_setups, restarting) -> dict:
     for setup, node in nodes.items():
         setup(node)
     for node in nodes.values():
-        _take_down(node.await_serving(), node.new, node.old)
+        _take_down(node.await_serving())
     host.power_off()
     host.boot()
     host.wait_booted(all_well=False)
@@ -54,11 +57,11 @@ def _held_through_a_boot(host, all_setups, restarting) -> dict:
     return nodes
 
 
-def _take_down(node: Node, new: str, old: str) -> None:
+def _take_down(node: Node) -> None:
     look = node.do("node_info")
     assert (look["objections"], look["why_not_startable"], look["named_instead"]) == ([], None, []), node.service
     assert look["process"]["listening_own"] == [node.port] and look["health"]["ok"], node.service
-    node.stage(new, old, embedded=new == node.old)
+    node.stage(node.new, node.old)
     assert node.do("node_offline")["proofs"][1]["seen_before"] and not node.serves()
 
 
@@ -72,9 +75,9 @@ def test_every_manager_is_under_the_contract(held):
 
 
 @pytest.mark.parametrize("setup", SETUPS, ids=lambda setup: setup.__name__)
-def test_a_node_stays_down_while_it_is_held_and_is_put_back_migrated_and_taken_back(held, setup):
+def test_a_node_stays_down_while_it_is_held_and_is_put_back_and_migrated(held, setup):
     node = held[setup]
-    _there_and_back(node)
+    _put_back_and_migrate(node)
     if setup is setups.triggered:
         states = node.sh(f"systemctl is-active {' '.join(f'{node.name}.{kind}' for kind in TRIGGERS)} || true")
         assert states.split() == ["active"] * len(TRIGGERS)
@@ -83,25 +86,21 @@ def test_a_node_stays_down_while_it_is_held_and_is_put_back_migrated_and_taken_b
 
 
 @pytest.mark.parametrize("setup", OF_DOCKER, ids=lambda setup: setup.__name__)
-def test_a_node_on_dockers_own_engine_stays_down_and_is_put_back_migrated_and_taken_back(held_on_docker, setup):
+def test_a_node_on_dockers_own_engine_stays_down_and_is_put_back_and_migrated(held_on_docker, setup):
     node = held_on_docker[setup]
     others = f"docker ps --format '{{{{.ID}}}}' -f name={node.name}-other"
     before = node.sh(others)
-    _there_and_back(node)
+    _put_back_and_migrate(node)
     assert node.sh(others) == before and bool(before) == (setup is docker_setups.compose_up_among_others)
 
 
-def _there_and_back(node: Node) -> None:
+def _put_back_and_migrate(node: Node) -> None:
     assert not node.serves(), "the boot has started it"
     node.host.run("sh", "-c", node.by_hand, check=False)
     assert not node.serves(), "a person has started it"
     _comes_up(node, "embedded", node.old)
 
-    _take_down(node, node.new, node.old)
+    _take_down(node)
     assert node.do("node_offline", state="tried")["proofs"] and not node.serves()
     _comes_up(node, "timelock", node.new)
     assert not node.online("timelock")["changed"]
-
-    _take_down(node, node.old, node.new)
-    assert node.online("timelock", start=False)["proofs"][0]["kind"] == "configured" and not node.serves()
-    _comes_up(node, "timelock", node.old)

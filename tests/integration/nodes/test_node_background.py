@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.lock i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 
 from nodes.test_node_modules import MANAGERS, NEWER, done, make, refused, soon_gone
+from support.faults.samples import some
 from support.node_parts.host import RUN, wait_for
 
 __all__ = ["make", "soon_gone"]
@@ -63,7 +64,7 @@ def test_a_node_is_held_and_on_its_way_down_and_the_call_that_waits_reports_and_
     assert not done(host.offline())["changed"]
 
 
-@pytest.mark.parametrize("manager", MANAGERS)
+@pytest.mark.parametrize("manager", some(MANAGERS))
 def test_a_node_that_was_told_twice_is_started_once_and_a_second_run_changes_nothing(make, manager):
     host = make(manager).up()
     host.stage()

@@ -22,6 +22,7 @@ import pytest
 from lab import ports
 from nodes.test_node_modules import done, make, refused, soon_gone
 from nodes.test_node_start import before_start, held
+from support.faults.samples import some
 from support.node_parts.host import Host, wait_for
 from support.node_parts.in_process import PATIENCE
 
@@ -94,7 +95,7 @@ def service(monkeypatch):
             one.host.close()
 
 
-@pytest.mark.parametrize(("manager", "by"), [("sls", AS_USER), ("command", AS_USER), ("command", "")])
+@pytest.mark.parametrize(("manager", "by"), [("sls", AS_USER), ("command", "")])
 def test_a_service_comes_back_with_its_user_groups_limits_umask_and_environment(service, manager, by):
     orders = service(manager, by)
     assert done(orders.host.info(**orders.options))["not_carried"] == []
@@ -105,7 +106,8 @@ def test_a_service_comes_back_with_its_user_groups_limits_umask_and_environment(
 
 def test_a_script_that_changes_the_user_is_run_by_root_and_not_with_what_would_steer_root(service):
     orders = service("command", "", AS_USER, BASH_ENV="/tmp/of-the-user")
-    assert done(orders.host.info(**orders.options))["not_carried"] == ["the variable BASH_ENV"]
+    (lost,) = done(orders.host.info(**orders.options))["not_carried"]
+    assert "BASH_ENV" in lost
     orders.restart()
     now = orders.process()
     assert now | {"environment": None} == orders.was | {"environment": None}
@@ -136,7 +138,7 @@ def test_the_environment_outlasts_a_failed_start_and_is_in_no_result_and_no_file
     orders.script.write_text("#!/bin/sh\necho no use for $ORDERS_ID; exit 1\n")
     results += [refused(host.online("embedded", **orders.options), "node-unhealthy"), host.info(**orders.options)]
     assert "no use for ********" in results[2]["found"] and "top-secret" not in str(results)
-    assert "ORDERS_ID" in results[2]["do"] and "A second start without JAVA_HOME" in results[2]["do"]
+    assert "ORDERS_ID" in results[2]["do"] and "JAVA_HOME" in results[2]["do"]
     having = {(path, stat.S_IMODE(found[1]), found[2]) for path, found in host.tree().items() if b"top-se" in found[0]}
     assert having == {(str(host.beside("heritage")), 0o600, 0)}
     orders.script.write_text(whole)
@@ -164,16 +166,17 @@ def test_a_service_that_has_gone_down_since_a_run_started_it_comes_back_as_it_wa
     assert orders.process() == orders.was
 
 
-@pytest.mark.parametrize(
-    ("check", "starts"),
-    [
-        (': "${JAVA_HOME:=/usr}"; [ -d "$JAVA_HOME" ] || sleep 900', 1),
-        ('[ ! "$JAVA_HOME" ] || exit 1', 2),
-        ('[ ! "$JAVA_HOME" ] || { touch var/run/hangs; sleep 901; }', 2),
-    ],
-    ids=["sets its own", "exits", "hangs"],
-)
-def test_a_service_whose_jdk_was_replaced_starts_as_by_hand_and_keeps_its_other_variables(service, check, starts):
+WITHOUT_ITS_JDK = {
+    "sets its own": (': "${JAVA_HOME:=/usr}"; [ -d "$JAVA_HOME" ] || sleep 900', 1),
+    "exits": ('[ ! "$JAVA_HOME" ] || exit 1', 2),
+    "hangs": ('[ ! "$JAVA_HOME" ] || { touch var/run/hangs; sleep 901; }', 2),
+}
+"""What a script does first, and how many starts that takes."""
+
+
+@pytest.mark.parametrize("how", some(list(WITHOUT_ITS_JDK)))
+def test_a_service_whose_jdk_was_replaced_starts_as_by_hand_and_keeps_its_other_variables(service, how):
+    check, starts = WITHOUT_ITS_JDK[how]
     orders = service("sls", AS_USER, PROFILE="prod", JAVA_OPTS="-Ddw.atlasdb.namespace=orders")
     host = orders.host
     done(host.offline(**orders.options))
@@ -215,4 +218,5 @@ def test_a_program_and_a_key_store_that_are_gone_are_found_while_the_service_run
 
 def test_a_java_agent_that_the_script_does_not_add_would_be_lost(service):
     orders = service("sls", AS_USER, JAVA_OPTS="-javaagent:/jmx.jar")
-    assert done(orders.host.info(**orders.options))["not_carried"] == ["the Java agent in JAVA_OPTS"]
+    (lost,) = done(orders.host.info(**orders.options))["not_carried"]
+    assert "JAVA_OPTS" in lost

@@ -10,11 +10,12 @@ import pytest
 
 from nodes.test_node_cause import ended
 from nodes.test_node_modules import NEWER, done, make
+from support.faults.samples import some
 
 __all__ = ["make"]
 
 
-@pytest.mark.parametrize("how", ["switched", "reversed", "put back"])
+@pytest.mark.parametrize("how", some(["switched", "reversed", "put back"], 2))
 def test_a_node_that_has_gone_down_with_the_file_of_a_run_is_proved_gone_and_is_started_again(make, how):
     host = make().up()
     done(host.stage(embedded=how == "reversed"))

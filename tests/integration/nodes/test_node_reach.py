@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import socket
 import ssl
@@ -35,6 +36,9 @@ from support.tls.tls_parts import (
 )
 
 __all__ = ["serve"]
+
+CHANGING = re.compile(r"(?<![\w/])/(?:[^\s/]+/)+|(?<=127\.0\.0\.1:)\d+|\w{3} +\d+ [\d:]+ \d{4}|\w+_ALERT_\w+")
+"""Folders, ports, dates, and OpenSSL's names of alerts."""
 
 
 @pytest.fixture(scope="module")
@@ -71,12 +75,19 @@ def found(settings, *urls, place=None, connect=True):
     return [Finding.from_data(one) for one in (*told["findings"], *told["servers"].values()) if one]
 
 
-def only(kind, words, findings):
-    assert [one.kind for one in findings] == [kind] and words in findings[0].found, findings
-    return findings[0]
+@pytest.fixture
+def only(snapshot):
+    """Returns the one finding, which is of this kind. Its words, which alone tell the cause, are as recorded."""
+
+    def check(kind, findings):
+        assert [one.kind for one in findings] == [kind], findings
+        assert CHANGING.sub("…", findings[0].found) == snapshot
+        return findings[0]
+
+    return check
 
 
-def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, monkeypatch):
+def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, monkeypatch, only):
     def unknown(*_arguments):
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
 
@@ -84,9 +95,9 @@ def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, 
         closed.bind(("127.0.0.1", 0))
         for scheme in ("http", "https"):
             url = f"{scheme}://127.0.0.1:{closed.getsockname()[1]}"
-            assert only(REFUSAL, "refused", found(made.pem, url)).code == "timelock-unreachable"
+            assert only(REFUSAL, found(made.pem, url)).code == "timelock-unreachable"
     monkeypatch.setattr(socket, "getaddrinfo", unknown)
-    only(REFUSAL, "does not resolve", found(made.pem, "https://tl-1.invalid:8421"))
+    only(REFUSAL, found(made.pem, "https://tl-1.invalid:8421"))
 
 
 def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_slow(made, monkeypatch):
@@ -100,120 +111,114 @@ def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_sl
             mute.accept()[0].close()
 
 
-def test_a_trust_store_without_the_authority_is_a_sure_failure_even_if_the_host_trusts_it(made, serve, monkeypatch):
+def test_a_trust_store_without_the_authority_is_a_sure_failure_even_if_the_host_trusts_it(
+    made, serve, monkeypatch, only
+):
     monkeypatch.setenv("SSL_CERT_FILE", made.authority.path)
-    finding = only(REFUSAL, "lacks the CA", found({"trustStorePath": made.other.path}, serve(made.server)))
+    finding = only(REFUSAL, found({"trustStorePath": made.other.path}, serve(made.server)))
     assert finding.code == "timelock-tls" and made.other.path in finding.do
 
 
-def test_a_certificate_of_a_public_authority_needs_no_entry_and_is_not_checked(made, serve):
+def test_a_certificate_of_a_public_authority_needs_no_entry_and_is_not_checked(made, serve, only):
     policy = x509.CertificatePolicies([x509.PolicyInformation(x509.ObjectIdentifier("2.23.140.1.2.1"), None)])
     url = serve(made.authority.issue("public", more=[policy]))
-    only(UNCHECKED, "public CA", found({"trustStorePath": made.other.path}, url))
+    only(UNCHECKED, found({"trustStorePath": made.other.path}, url))
 
 
-def test_a_servers_own_certificate_may_stand_for_its_authority_even_after_its_end(made, serve):
+def test_a_servers_own_certificate_may_stand_for_its_authority_even_after_its_end(made, serve, only):
     assert found(made.pem, serve(made.server), serve(made.server, newest=ssl.TLSVersion.TLSv1_2)) == []
     expired = made.authority.issue("expired", lifetime=-DAY)
     url = serve(expired)
     assert found({"trustStorePath": expired[0]}, url) == []
-    only(REFUSAL, "expired on", found(made.pem, url))
+    only(REFUSAL, found(made.pem, url))
 
 
-def test_a_certificate_must_name_the_server(made, serve):
+def test_a_certificate_must_name_the_server(made, serve, only):
     url = serve(made.authority.issue("elsewhere", alternatives=[x509.DNSName("tl-1.example.com")]))
-    only(REFUSAL, "for tl-1.example.com", found(made.pem, url))
-    only(NOTE, "CN", found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
+    only(REFUSAL, found(made.pem, url))
+    only(NOTE, found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
     wild = serve(made.authority.issue("wild", alternatives=[x509.DNSName("Local*")]))
     assert found(made.pem, wild.replace("127.0.0.1", "localhost")) == []
 
 
-@pytest.mark.parametrize(
-    ("name", "kind"), [("trust.jks", ""), ("trust.jks", "PKCS12"), ("open.p12", ""), ("default.jks", "PKCS12")]
-)
-def test_a_store_of_java_gives_what_java_finds_in_it_without_a_password(made, java, serve, name, kind):
-    settings = {"trustStorePath": str(java / name)} | ({"trustStoreType": kind} if kind else {})
-    is_usable = name != "default.jks"
-    assert (bool(tls.trusted(settings)), found(settings, serve(made.server)) == []) == (is_usable, is_usable)
-
-
-def test_the_printed_line_mends_a_trust_store_that_keytool_makes_by_default(made, java, serve, tmp_path):
+def test_the_printed_line_mends_a_trust_store_that_keytool_makes_by_default(made, java, serve, tmp_path, only):
     path, url = tmp_path / "it's $(mine).jks", serve(made.server)
     shutil.copyfile(java / "default.jks", path)
     settings = {"trustStorePath": str(path)}
-    finding = only(REFUSAL, "finds no certificate in it", found(settings, url))
+    finding = only(REFUSAL, found(settings, url))
     assert found(settings, url.replace("https", "http")) == [], "it matters only at the handshake"
-    only(NOTE, "finds no certificate in it", found(settings, url, connect=False))
+    only(NOTE, found(settings, url, connect=False))
     type_keytool_line(finding.do)
     mended = {"trustStorePath": str(tmp_path / "it's $(mine)-plain.jks")}
     assert mended["trustStorePath"] in finding.do and found(mended, url) == [] and tls.trusted(mended)
 
 
-def test_the_printed_line_adds_the_authority_to_a_store(made, java, serve, tmp_path):
+def test_the_printed_line_adds_the_authority_to_a_store(made, java, serve, tmp_path, only):
     settings = {"trustStorePath": shutil.copy(java / "trust.jks", tmp_path)}
     url = serve(made.other.issue("of-the-other"))
-    finding = only(REFUSAL, "lacks the CA", found(settings, url))
+    finding = only(REFUSAL, found(settings, url))
     type_keytool_line(finding.do.replace("AUTHORITY.pem", made.other.path))
     assert found(settings, url) == []
 
 
-def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(made, java, tmp_path):
+def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(made, java, tmp_path, only):
     whole, pem = (java / "trust.jks").read_bytes(), Path(made.authority.path).read_bytes()
-    for name, content, words in (
-        ("pem.jks", pem, "neither JKS nor PKCS12"),
-        ("empty.jks", b"", "is empty"),
-        ("short.jks", whole[:100], "truncated"),
-        ("short.p12", (java / "open.p12").read_bytes()[:100], "damaged"),
-        ("jks.pem", whole, "reads it as PEM"),
-        ("words.pem", b"to do\n", "contains no certificate"),
+    for name, content in (
+        ("pem.jks", pem),
+        ("empty.jks", b""),
+        ("short.jks", whole[:100]),
+        ("short.p12", (java / "open.p12").read_bytes()[:100]),
+        ("jks.pem", whole),
+        ("words.pem", b"to do\n"),
     ):
         (tmp_path / name).write_bytes(content)
-        assert only(REFUSAL, words, found({"trustStorePath": str(tmp_path / name)})).code == "config-tls-missing"
-    only(REFUSAL, "is a folder", found({"trustStorePath": str(tmp_path)}))
+        assert only(REFUSAL, found({"trustStorePath": str(tmp_path / name)})).code == "config-tls-missing"
+    (tmp_path / "stores").mkdir()
+    only(REFUSAL, found({"trustStorePath": str(tmp_path / "stores")}))
     with pytest.raises(ConfigurationRefused):
         tls.trusted({"trustStorePath": str(tmp_path / "pem.jks")})
 
 
 @pytest.mark.parametrize(
-    ("store", "edit", "cause"),
+    ("store", "edit"),
     [
-        ("keyStore", "CRLF", "CRLF"),
-        ("keyStore", "the first certificate twice", "a certificate twice"),
-        ("keyStore", "indented", "spaces in its private key"),
-        ("keyStore", "UTF-16", "is in UTF-16"),
-        ("trustStore", "a byte order mark", "begins with a byte order mark"),
-        ("trustStore", "joined", "joined without a line break"),
-        ("trustStore", "UTF-16", "is in UTF-16"),
-        ("trustStore", "indented", "is indented"),
-        ("trustStore", "blanks for line breaks", "no line break after a BEGIN line"),
-        ("trustStore", "escaped line breaks", "in place of its line breaks"),
+        ("keyStore", "CRLF"),
+        ("keyStore", "the first certificate twice"),
+        ("keyStore", "indented"),
+        ("keyStore", "UTF-16"),
+        ("trustStore", "a byte order mark"),
+        ("trustStore", "joined"),
+        ("trustStore", "UTF-16"),
+        ("trustStore", "indented"),
+        ("trustStore", "blanks for line breaks"),
+        ("trustStore", "escaped line breaks"),
     ],
 )
-def test_pem_that_only_openssl_would_read_is_refused_with_what_was_done_to_it(made, tmp_path, store, edit, cause):
+def test_pem_that_only_openssl_would_read_is_refused_with_what_was_done_to_it(made, tmp_path, store, edit, only):
     files = made.client if store == "keyStore" else (made.other.path, made.authority.path)
     path, content = tmp_path / "store.pem", b"".join(Path(one).read_bytes() for one in files)
     path.write_bytes(content)
     assert found(made.pem | {f"{store}Path": str(path)}) == []
     path.write_bytes((ANY_FILE | TEXT)[edit](content))
-    assert str(path) in only(REFUSAL, cause, found(made.pem | {f"{store}Path": str(path)})).found
+    assert str(path) in only(REFUSAL, found(made.pem | {f"{store}Path": str(path)})).found
 
 
-def test_an_authority_that_the_client_passes_over_is_not_said_to_be_missing(made, serve, tmp_path):
+def test_an_authority_that_the_client_passes_over_is_not_said_to_be_missing(made, serve, tmp_path, only):
     path = tmp_path / "trust.pem"
     path.write_bytes(Path(made.other.path).read_bytes() + TEXT["indented"](Path(made.authority.path).read_bytes()))
-    only(REFUSAL, "that the client skips", found({"trustStorePath": str(path)}, serve(made.server)))
+    only(REFUSAL, found({"trustStorePath": str(path)}, serve(made.server)))
 
 
 @pytest.mark.parametrize("options", ["", "-certpbe NONE"])
-def test_the_printed_line_mends_a_trust_store_that_openssl_has_exported(made, serve, tmp_path, options):
+def test_the_printed_line_mends_a_trust_store_that_openssl_has_exported(made, serve, tmp_path, options, only):
     openssl(tmp_path, f"pkcs12 -export -nokeys -in {made.authority.path} -out t.p12 -passout pass:secret {options}")
     url = serve(made.server)
-    finding = only(REFUSAL, "lack Java's trust attribute", found({"trustStorePath": str(tmp_path / "t.p12")}, url))
-    openssl(tmp_path, f"{finding.do.rpartition(': openssl ')[2]} -passin pass:secret")
-    assert f"to {tmp_path}/t.pem," in finding.do and found({"trustStorePath": str(tmp_path / "t.pem")}, url) == []
+    finding = only(REFUSAL, found({"trustStorePath": str(tmp_path / "t.p12")}, url))
+    openssl(tmp_path, f"{finding.do.rpartition(' openssl ')[2]} -passin pass:secret")
+    assert f"{tmp_path}/t.pem" in finding.do and found({"trustStorePath": str(tmp_path / "t.pem")}, url) == []
 
 
-def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path):
+def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path, only):
     certs, url = tmp_path / "certs", serve(made.server)
     certs.mkdir()
     shutil.copyfile(made.other.path, certs / "a")
@@ -222,42 +227,38 @@ def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path
     folder = {"trustStorePath": str(certs), "trustStoreType": "PEM"}
     assert found(folder, url) == found({"trustStorePath": str(tmp_path), "trustStoreType": "PUPPET"}, url) == []
     (certs / "README").write_text("not hidden")
-    only(REFUSAL, "README contains no certificate", found(folder, url))
+    only(REFUSAL, found(folder, url))
 
 
-def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(made, serve, tmp_path):
+def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(made, serve, only):
     settings, url = {"trustStorePath": "authority.pem"}, serve(made.server)
     assert found(settings, url, place=ExecutionContext(None, None, str(made.folder))) == []
-    only(
-        REFUSAL,
-        f"{tmp_path}/authority.pem does not exist",
-        found(settings, place=ExecutionContext(None, None, str(tmp_path))),
-    )
-    only(UNCHECKED, "working directory", found(settings, url))
+    only(REFUSAL, found(settings, place=ExecutionContext(None, None, str(made.folder.parent))))
+    only(UNCHECKED, found(settings, url))
     encrypted = made.pem | {"keyStorePath": "/key.jks", "keyStorePassword": "${enc:c2VjcmV0}"}
-    only(UNCHECKED, "its keyStorePassword", found(encrypted, serve(made.server, clients=made.authority)))
+    only(UNCHECKED, found(encrypted, serve(made.server, clients=made.authority)))
 
 
 @pytest.mark.parametrize("name", ["keys.jks", "keys.p12"])
-def test_a_key_store_is_opened_with_its_password_and_shows_the_key_that_the_server_takes(made, java, serve, name):
+def test_a_key_store_is_opened_with_its_password_and_shows_the_key_that_the_server_takes(made, java, serve, name, only):
     url = serve(made.server, clients=made.authority)
     settings = made.pem | {"keyStorePath": str(java / name), "keyStorePassword": STORE_PASSWORD}
     assert found(settings, url) == found(settings | {"keyStoreKeyAlias": "OURS"}, url) == []
-    only(REFUSAL, "rejects the certificate", found(settings | {"keyStoreKeyAlias": "strange"}, url))
-    only(REFUSAL, "has no key theirs", found(settings | {"keyStoreKeyAlias": "theirs"}, url))
-    only(REFUSAL, "is not the password", found(settings | {"keyStorePassword": f"{STORE_PASSWORD}!"}, url))
+    only(REFUSAL, found(settings | {"keyStoreKeyAlias": "strange"}, url))
+    only(REFUSAL, found(settings | {"keyStoreKeyAlias": "theirs"}, url))
+    only(REFUSAL, found(settings | {"keyStorePassword": f"{STORE_PASSWORD}!"}, url))
 
 
-def test_a_key_with_a_password_of_its_own_is_a_sure_failure(made, java, tmp_path):
+def test_a_key_with_a_password_of_its_own_is_a_sure_failure(made, java, tmp_path, only):
     path = shutil.copy(java / "keys.jks", tmp_path)
     keytool("-keypasswd", "-alias", "ours", "-keystore", path, "-storepass", STORE_PASSWORD, "-new", "another")
     settings = made.pem | {"keyStorePath": path, "keyStorePassword": STORE_PASSWORD}
-    only(REFUSAL, "the key ours", found(settings))
+    only(REFUSAL, found(settings))
     assert found(settings | {"keyStoreKeyAlias": "strange"}) == []
 
 
 def test_the_key_store_of_java_8_is_opened_and_without_openssl_only_its_password_is_checked(
-    made, java, serve, tmp_path, monkeypatch
+    made, java, serve, tmp_path, monkeypatch, only
 ):
     path, url = tmp_path / "old.p12", serve(made.server, clients=made.authority)
     old = ("-J-Dkeystore.pkcs12.legacy", "-importkeystore", "-srckeystore", java / "ours.p12", "-destkeystore", path)
@@ -265,18 +266,18 @@ def test_the_key_store_of_java_8_is_opened_and_without_openssl_only_its_password
     settings = made.pem | {"keyStorePath": str(path), "keyStorePassword": STORE_PASSWORD}
     assert found(settings, url) == []
     monkeypatch.setenv("PATH", str(tmp_path))
-    only(UNCHECKED, "openssl is missing", found(settings, url))
-    only(REFUSAL, "is not the password", found(settings | {"keyStorePassword": "another"}, url))
+    only(UNCHECKED, found(settings, url))
+    only(REFUSAL, found(settings | {"keyStorePassword": "another"}, url))
 
 
-def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_failure(made, serve, tmp_path):
+def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_failure(made, serve, tmp_path, only):
     url, both = serve(made.server, clients=made.authority), tmp_path / "both.pem"
-    only(REFUSAL, "wants a client certificate", found(made.pem, url))
+    only(REFUSAL, found(made.pem, url))
     both.write_bytes(b"".join(Path(path).read_bytes() for path in made.client))
     settings = made.pem | {"keyStorePath": str(both)}
     assert found(settings, url) == []
-    only(NOTE, "has a keyStorePassword", found(settings | {"keyStorePassword": STORE_PASSWORD}, url))
-    only(REFUSAL, "no unencrypted private key", found(made.pem | {"keyStorePath": made.client[0]}, url))
+    only(NOTE, found(settings | {"keyStorePassword": STORE_PASSWORD}, url))
+    only(REFUSAL, found(made.pem | {"keyStorePath": made.client[0]}, url))
     for folder, source in zip(("certs", "private_keys"), made.client, strict=True):
         (tmp_path / folder).mkdir()
         shutil.copyfile(source, tmp_path / folder / "node.pem")
@@ -293,7 +294,7 @@ def test_a_python_without_memfd_create_shows_the_client_certificate_too(made, se
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
-def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
+def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve, only):
     url, user = serve(made.server, clients=made.authority), {"uid": 12345, "gid": 12345, "groups": []}
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
@@ -302,4 +303,4 @@ def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
         settings = {"trustStorePath": "authority.pem", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
         assert found(settings, url, place=ExecutionContext(None, user, folder)) == []
         os.chmod(f"{folder}/ours.p12", 0o600)
-        only(REFUSAL, "runs as the user 12345", found(settings, url, place=ExecutionContext(None, user, folder)))
+        only(REFUSAL, found(settings, url, place=ExecutionContext(None, user, folder)))

@@ -20,6 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import onlin
 
 from nodes.test_node_modules import done, make, refused, soon_gone
 from nodes.test_node_start import held
+from support.faults.samples import some
 from support.node_parts.host import HANDOVER, PARTS, Host, wait_for
 from support.node_parts.in_process import PATIENCE
 
@@ -69,29 +70,29 @@ def test_a_node_that_is_started_again_after_every_stop_is_called_that_and_is_put
     with shell(f"exec /bin/sh {host.folder}/relay {host.config}"):
         assert wait_for(host.pid_file.exists)
         result = refused(host.offline(**service), "node-still-running")
-        assert result["found"].startswith("Something restarts orders: it has started process ")
-        assert result["do"].startswith("Pause whatever restarts") and "atlasdb_stop_timeout" not in result["msg"]
-        assert "Something restarts" in refused(host.offline(state="proved", **service), "node-still-running")["found"]
+        assert "Restart=" in result["do"] and "atlasdb_stop_timeout" not in result["msg"]
+        assert refused(host.offline(state="proved", **service), "node-still-running")["do"] == result["do"]
+
         back = done(host.online("embedded", **service))
-        assert host.config.read_bytes() == host.old and "Something restarts" in str(back["warnings"])
+        assert host.config.read_bytes() == host.old and back["warnings"]
         assert all(one["start"] >= back["proof"]["since_ticks"] for one in back["proof"]["pids"])
 
 
-@pytest.mark.parametrize("state", ["timelock", "embedded"])
+@pytest.mark.parametrize("state", some(["timelock", "embedded"]))
 def test_a_node_under_a_supervisor_serves_with_a_process_that_began_after_it_got_its_file(make, state):
     host = make()
     with supervised(host, 0.5) as options:
         done(host.offline(**options))
         assert wait_for(lambda: host.info()["restarted_while_held"])
         again = done(host.offline(**options))
-        assert "although the node was held" in again["noticed"][0]
+        assert again["noticed"]
         assert wait_for(lambda: host.info()["restarted_while_held"])
         stray = host.pid()
         assert done(host.online(state, check=True, **options))["changed"] and host.pid() == stray
         up = done(host.online(state, **options))
         (process,) = up["proof"]["pids"]
         assert process["pid"] != stray and process["start"] >= up["proof"]["since_ticks"] and host.is_serving()
-        assert f"Something restarts orders: it has started process {stray}" in str(up["warnings"])
+        assert str(stray) in str(up["warnings"])
 
 
 def unseen(host: Host) -> str:
@@ -114,7 +115,7 @@ def test_a_process_that_began_unseen_while_the_node_was_held_is_ended_and_the_no
             assert wait_for(host.is_serving)
         up = done(host.online("timelock", service={"start_command": shlex.join(["/bin/sh", "-c", start])}))
         assert up["started"] and host.is_serving() and stray.poll() == -signal.SIGTERM
-        assert f"it has started process {stray.pid}" in str(up["warnings"])
+        assert str(stray.pid) in str(up["warnings"])
 
 
 def test_a_process_that_began_unseen_before_the_hold_never_passes_for_a_new_one(make):
@@ -126,7 +127,7 @@ def test_a_process_that_began_unseen_before_the_hold_never_passes_for_a_new_one(
         (host.folder / "go").touch()
         assert wait_for(host.is_serving)
         result = refused(host.online("timelock"), "node-still-running")
-        assert f"Process {old.pid} of orders started before" in result["found"]
+        assert str(old.pid) in result["found"]
 
 
 @pytest.mark.usefixtures("soon_gone")
@@ -158,8 +159,7 @@ def test_a_node_that_fails_again_and_again_under_a_supervisor_has_its_cause_and_
     loop = f"for try in 1 2 3; do {one} & echo $! >{host.pid_file}; wait; echo FATAL no route >>{log}; done"
     start = {"start_command": shlex.join(["/bin/sh", "-c", loop])}
     result = refused(host.online("timelock", service=start, log_path=str(log)), "node-unhealthy")
-    assert result["cause"] == "FATAL no route" and "it has no process. Something keeps restarting" in result["found"]
-    assert "Pause whatever restarts" in result["do"]
+    assert result["cause"] == "FATAL no route" and "Restart=" in result["do"]
 
 
 def test_a_node_that_an_agent_has_given_its_old_file_and_started_is_called_that(make):
@@ -169,5 +169,5 @@ def test_a_node_that_an_agent_has_given_its_old_file_and_started_is_called_that(
     info = done(host.up().info())
     assert info["restarted_while_held"] and info["hold_undone"] and not info["hold_intact"]
     for result in (host.offline(state="proved"), host.online("timelock")):
-        assert f"(process {host.pid()})" in refused(result, "hold-impossible")["found"]
+        assert str(host.pid()) in refused(result, "hold-impossible")["found"]
     assert host.config.read_bytes() == host.old

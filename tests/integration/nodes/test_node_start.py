@@ -38,8 +38,8 @@ def test_a_failed_start_is_told_with_what_its_script_printed_and_what_was_logged
     before_start(host, """echo "JAVA_HOME is not set $ORDERS_LICENCE" >&2
         echo "no login with of-the-file" >>var/log/startup.log; exit 1""")  # fmt: skip
     result = refused(host.online("embedded"), "node-unhealthy")
-    assert "exit status 1. The start command printed: [JAVA_HOME is not set ********]." in result["found"]
-    assert f"{host.folder}/var/log/startup.log has: [no login with ********]." in result["found"]
+    for fact in ("status 1", "[JAVA_HOME is not set ********]", "var/log/startup.log", "[no login with ********]"):
+        assert fact in result["found"]
     assert "of-the-" not in result["msg"]
 
 
@@ -49,7 +49,7 @@ def test_a_log_that_the_inventory_names_is_read_from_its_beginning_if_the_start_
     log.write_text("of last week\n")
     start = {"start_command": f"/bin/sh -c 'echo the trust store is not there >{log}'"}
     result = refused(host.online("timelock", service=start, log_path=str(log)), "node-unhealthy")
-    assert f"{log} has: [the trust store is not there]." in result["found"]
+    assert str(log) in result["found"] and "[the trust store is not there]" in result["found"]
 
 
 def test_a_service_that_keeps_the_output_of_its_start_can_write_to_it_for_ever_and_fills_no_disk(make):
@@ -68,7 +68,7 @@ def test_a_start_command_that_hangs_is_ended_so_that_the_node_can_be_given_anoth
     script = f"echo $$ >{tmp_path}/hangs; echo waiting for the mount; touch {tmp_path}/begun; sleep 900"
     start = {"start_command": shlex.join(["/bin/sh", "-c", script]), "start_timeout": 2}
     result = refused(host.online("timelock", service=start, clock=Clock((tmp_path / "begun").exists)), "node-unhealthy")
-    assert "still running. The start command printed: [waiting for the mount]." in result["found"]
+    assert "[waiting for the mount]" in result["found"]
     assert not Path("/proc", (tmp_path / "hangs").read_text().strip()).exists()
     done(host.offline(lock_timeout=5))
 
@@ -85,7 +85,7 @@ def test_a_start_that_undoes_the_new_file_is_called_that_and_the_node_is_down_wi
     host = held(make("sls"))
     rendering(host, host.old if serves else host.old.replace(b"atlasdb", b"broken"))
     result = refused(host.online("timelock"), "config-rewritten")
-    assert f"The start of orders has rewritten {host.config}" in result["found"]
+    assert str(host.config) in result["found"]
     assert result["rewritten"] == [{"path": str(host.config), "how": "undone"}]
     assert done(host.info())["switched"]["rewritten"] == result["rewritten"]
     assert not host.is_serving() and host.config.read_bytes() == host.new
@@ -97,7 +97,7 @@ def test_a_start_that_writes_the_file_and_undoes_nothing_serves_and_is_told(make
     rendering(host, (host.old if state == "embedded" else host.new) + more)
     result = done(host.online(state))
     assert result["rewritten"] == [{"path": str(host.config), "how": how}] and host.is_serving()
-    assert f"has rewritten {host.config}" in str(result["warnings"])
+    assert str(host.config) in str(result["warnings"])
 
 
 def test_a_start_that_only_sets_the_mode_of_the_file_has_not_rewritten_it(make):

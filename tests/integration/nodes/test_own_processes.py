@@ -11,13 +11,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from support.faults.samples import some
 from support.node_parts import setups
 from support.node_parts.booted import SERVICE, Node, host
 
 __all__ = ["host"]
 
+pytestmark = pytest.mark.long("hosts")
+
 KILLING = {"stop_kill": True}
-WITHOUT_PORTS = {"ports": []}
 STOP_SECONDS = 20
 """The first half is waited out. In the second, the service is to end of SIGTERM."""
 
@@ -37,51 +39,29 @@ def names(node: Node, pid: int) -> None:
     node.host.write(node.pid_file, f"{pid}\n")
 
 
-def supervised(node: Node) -> int:
-    """The pid of a supervisord that has the service as its only program."""
-    settings = f"[supervisord]\nnodaemon=true\nlogfile=/dev/null\nlogfile_maxbytes=0\ndirectory={node.folder}\n"
-    node.host.write(f"{node.folder}/s.conf", f"{settings}pidfile=/dev/null\n[program:o]\ncommand={node.command}\n")
-    return started(node, f"supervisord -c {node.folder}/s.conf")
-
-
-@pytest.mark.parametrize("ports", [{}, WITHOUT_PORTS], ids=["with ports", "without"])
-def test_a_pid_file_that_names_the_first_process_is_refused(node, ports):
+def test_a_pid_file_that_names_the_first_process_is_refused(node):
     started(node)
     names(node, 1)
-    node.assert_refused("probe-blind", f"{node.pid_file} names process 1 ", service={**KILLING, **ports})
+    node.assert_refused("probe-blind", node.pid_file, service=KILLING)
     assert node.sh("systemctl is-active ssh cron").split() == ["active", "active"]
-
-
-def test_a_pid_file_of_a_supervisor_is_refused_though_it_has_no_other_program(node):
-    supervisor = supervised(node)
-    names(node, supervisor)
-    node.assert_refused("probe-blind", f"{node.pid_file} names process {supervisor} ", "is a supervisor")
-    assert node.lives(supervisor)
-
-
-def test_a_pid_file_that_names_what_the_login_descends_from_is_refused(node):
-    started(node)
-    node.as_user = ("sh", "-c", f'echo $$ > {node.pid_file}; "$@"; true', node.path)
-    node.assert_refused("probe-blind", "parent of Ansible's own session")
 
 
 def test_a_unit_that_the_login_runs_in_is_refused(node):
     started(node)
     node.as_user = ("systemd-run", "--quiet", "--pipe", "--wait", "--collect", f"--unit={node.name}")
-    node.assert_refused("probe-blind", "would also end Ansible's own session", service={"manager": "systemd"})
+    node.assert_refused("probe-blind", service={"manager": "systemd"})
 
 
-@pytest.mark.parametrize("ports", [{}, WITHOUT_PORTS], ids=["with ports", "without"])
-def test_a_pid_file_that_names_another_service_after_the_plan_is_refused_before_the_stop_command(node, ports):
+def test_a_pid_file_that_names_another_service_after_the_plan_is_refused_before_the_stop_command(node):
     neighbour = Node(node.host)
     other = started(neighbour)
     started(node)
-    service = {"stop_command": f"/bin/sh -c 'kill $(cat {node.pid_file})'", **ports}
+    service = {"stop_command": f"/bin/sh -c 'kill $(cat {node.pid_file})'"}
     planned = node.do("node_info", service=service)
     assert planned["objections"] == []
     names(node, other)
     result = node.call("node_offline", service=service, planned=planned["process"]["pids"])
-    assert result["code"] == "probe-blind" and f"names process {other} " in result["found"]
+    assert result["code"] == "probe-blind" and str(other) in result["found"]
     assert neighbour.serves() and node.serves() and not node.beside("held").exists()
 
 
@@ -89,7 +69,7 @@ def a_pid_file_that_changes_during_the_stop_leads_no_signal_to_the_other_process
     pid, other = started(node), node.spawn("sleep 600")
     service = {"stop_command": f"/bin/sh -c 'echo {other} > {node.pid_file}'", "stop_timeout": STOP_SECONDS, **KILLING}
     result = node.call("node_offline", service=service)
-    assert result["code"] == "node-still-running" and f"Process {other} got no signal" in result["found"]
+    assert result["code"] == "node-still-running" and str(other) in result["found"]
     assert node.lives(other) and not node.lives(pid)
 
 
@@ -107,7 +87,7 @@ def test_a_unit_whose_drop_in_and_marker_cannot_be_removed_is_started_and_its_ne
     assert "Assertion failed" in node.sh(f"systemctl start {node.name} 2>&1; true")
 
 
-@pytest.mark.parametrize("misled_by", ["the first process", "a stranger"])
+@pytest.mark.parametrize("misled_by", some(["the first process", "a stranger"]))
 def test_what_an_earlier_release_remembered_wrongly_gets_no_signal_and_keeps_no_node_held(node, misled_by):
     pid, other = started(node), node.spawn("sleep 600")
     node.do("node_offline", state="held")

@@ -137,10 +137,10 @@ class Node:
     def online(self, state: str, **options) -> dict:
         return self.do("node_online", state=state, handover=HANDOVER, **options)
 
-    def assert_refused(self, code: str, *words: str, **options) -> None:
+    def assert_refused(self, code: str, *facts: str, **options) -> None:
         """The plan would refuse it, and so does a stop without a plan, before it touches the node."""
         (objection,) = self.do("node_info", **options)["objections"]
         assert objection["is_grave"]
         for said in (objection, self.call("node_offline", **options)):
-            assert said["code"] == code and all(word in f"{said['found']} {said['do']}" for word in words), said
+            assert said["code"] == code and all(fact in f"{said['found']} {said['do']}" for fact in facts), said
         assert self.config.read_text() == self.old and not self.beside("held").exists() and self.serves()

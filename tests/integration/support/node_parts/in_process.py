@@ -103,7 +103,8 @@ def begin(
 ) -> Running:  # fmt: skip
     """Begin module ``name``; ``units`` stands for /etc/systemd/system."""
     module = importlib.import_module(f"{MODULES}.{name}")
-    importlib.import_module("..processes.health", systemd.__package__)  # Each child would import it again.
+    for lazy in ("..processes.health", "ansible.utils.display", "ansible.vars.hostvars"):
+        importlib.import_module(lazy, systemd.__package__)  # Each child would import it again.
     answer, answer_writer = os.pipe()
     trace = os.fdopen(open_memory_file(), "w+b")
     pid = os.fork()

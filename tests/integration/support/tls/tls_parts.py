@@ -135,7 +135,7 @@ def trust_store(path, certificate, *options):
 
 def type_keytool_line(advice):
     """Run the line of keytool at the end of ``advice``, and type the store's password wherever it asks."""
-    keytool(*shlex.split(advice.rpartition(": keytool ")[2]), typed=f"{STORE_PASSWORD}\n" * 3)
+    keytool(*shlex.split(advice.rpartition(" keytool ")[2]), typed=f"{STORE_PASSWORD}\n" * 3)
 
 
 def key_store(path, issued, alias, password=STORE_PASSWORD):
