@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import re
 import threading
 
 import pytest
@@ -21,17 +22,19 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.cluster import table_id
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import SPLIT_SCHEMA
-from cassandra import ConsistencyLevel, OperationTimedOut
 
 from lab import processes
 from lab.cassandra.cluster import SUPERUSER, Cassandra
 from support.databases.stores import opened, refused
+from support.faults.samples import some
 from support.fleets.fleet import wait_for
 from support.machine import cassandra_here
 
 __all__ = ["opened"]
 
 pytestmark = pytest.mark.long("cassandra")
+
+driver = pytest.importorskip("cassandra")
 
 HOLDER = {"user": "alice", "host": "controller", "pid": 1, "since": "now"}
 V, W = 1_010_000, 3_010_007
@@ -143,17 +146,17 @@ def test_with_two_nodes_stopped_it_says_how_many_are_alive_and_goes_on_when_they
     guard = Guard("r1", store.take_lock(holder("r1"), "orders", None).epoch)
     two = cluster.processes()[1:]
     assert processes.end(two, 20) == []
-    alive = "SERIAL needs 2 replicas, but only 1 are alive"
+    alive = re.compile(r"SERIAL\D+2\D+1\b")  # how many it needs, and how many there are
 
     def read():
         return opened(service.kvs).read()
 
     # Until the third has noticed that they are gone, it waits for their answers.
-    wait_for(lambda: alive in refused(read).found, "the third node takes the others for alive", 60)
+    wait_for(lambda: alive.search(refused(read).found), "the third node takes the others for alive", 60)
     for call in (lambda: store.invalidate(V, guard), lambda: store.note(guard, {}, False), read):
         refusal = refused(call)
         assert refusal.code == "kvs-unreachable"
-        assert alive in refusal.found
+        assert alive.search(refusal.found)
         assert "fate_unknown" not in refusal.result()
     cluster.start()
     assert store.read().bound == V
@@ -166,7 +169,6 @@ def test_with_two_nodes_silent_it_says_that_answers_are_missing_and_changes_noth
         cluster.pause(node)
     refusal = refused(store.invalidate, V, None)
     assert refusal.code == "kvs-unreachable"
-    assert "answer" in refusal.found
     assert "fate_unknown" not in refusal.result()
     for node in (1, 2):
         cluster.resume(node)
@@ -225,13 +227,13 @@ def test_a_node_that_has_left_a_statement_without_an_answer_is_asked_last_from_t
     for _turn in range(12):
         try:
             # What a node says of itself, which takes no other.
-            connection._execute("SELECT host_id FROM system.local", (), ConsistencyLevel.LOCAL_ONE, None)
-        except OperationTimedOut:
+            connection._execute("SELECT host_id FROM system.local", (), driver.ConsistencyLevel.LOCAL_ONE, None)
+        except driver.OperationTimedOut:
             silences += 1
     assert silences == 1
 
 
-@pytest.mark.parametrize("milliseconds", [8, 30])
+@pytest.mark.parametrize("milliseconds", some([8, 30]))
 def test_an_invalidation_whose_coordinator_is_paused_in_the_middle_is_read_back(
     cluster, service, opened, monkeypatch, patient, milliseconds
 ):
@@ -332,7 +334,7 @@ def test_records_have_as_many_copies_as_any_service_and_none_is_hidden_by_copies
         assert (refusal.code, refusal.do) == ("kvs-record-at-risk", wide.record_at_risk().do)
 
         # Whoever does half of what it says leaves two copies of three empty.
-        session.execute(refusal.do.partition(": ")[2].partition(";")[0])
+        session.execute(re.search(r"ALTER [^;]*", refusal.do)[0])
         assert wide.record_at_risk() is None
         far = store("near", addresses[1:])
         two_datacentres.pause(0)

@@ -57,7 +57,7 @@ def list_missing(kvs: dict, old: str, new: str) -> list[str]:
             return store.missing_rights() + store.login(old).missing_rights + successor.missing_use(old, kvs["user"])
     except Refusal as refusal:
         assert refusal.code == "fence-denied", refusal
-        return re.split("; (?=GRANT )", refusal.do.partition("run: ")[2].removesuffix("."))
+        return re.split("; (?=GRANT )", refusal.do[refusal.do.index("GRANT ") :].removesuffix("."))
 
 
 def draw_case(seed: int):

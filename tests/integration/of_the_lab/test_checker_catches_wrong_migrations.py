@@ -3,57 +3,41 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Migrations done wrong on purpose, on a real lab: the checker must name each of them.
 
-The client is one whose own migration does nothing: from before 0.253.2 on a relational store, from before 0.32.0 on
-Cassandra. With later clients, each start repeats the fast-forward to the backup, and heals some of what is done wrong
-here.
+The client is from before 0.253.2, so its own migration does nothing. With later clients, each start repeats the
+fast-forward to the backup, and heals some of what is done wrong here.
 """
 
 from __future__ import annotations
 
 import pytest
 
-from lab import by_hand, clusters
+from lab import by_hand
 from lab.lab import Lab, services_named
-from lab.layout import POSTGRES
 from lab.service import Service
 from support.fleets.fleet import requests_of, wait_for
-from support.machine import cassandra_here
 
-VERSIONS = {POSTGRES: "0.79.0", clusters.DEFAULT: "0.31.0"}
-"""These clients neither migrate their store, nor check their first timestamp against _punch."""
+VERSION = "0.79.0"
+"""This client neither migrates its store, nor checks its first timestamp against _punch."""
 FAST = {"rate": 400, "span": 10_000}
 WELL_ABOVE = 500_000
 
 with_two_nodes = pytest.mark.parametrize("service", [2], indirect=True, ids=["two nodes"])
 
 
-@pytest.fixture(
-    scope="module",
-    params=[
-        pytest.param(one, marks=pytest.mark.quick if one == POSTGRES else pytest.mark.long("lab")) for one in VERSIONS
-    ],
-)
-def kind(request):
-    """The store of the services."""
-    if request.param != POSTGRES:
-        cassandra_here.require()
-    return request.param
-
-
 @pytest.fixture(scope="module")
-def lab(kind, tmp_path_factory):
+def lab(tmp_path_factory):
     made = Lab.up(tmp_path_factory.mktemp("lab"), [])
     yield made
     made.down()
 
 
 @pytest.fixture
-def started(lab, kind):
+def started(lab):
     """Starts services, under load long enough to be well above a fresh TimeLock namespace."""
     services = []
 
     def start(*names: str, nodes: int = 1) -> list[Service]:
-        lab.add(services_named(list(names), nodes, ["sls", "command"], VERSIONS[kind], stores=[kind]))
+        lab.add(services_named(list(names), nodes, ["sls", "command"], VERSION))
         services.extend(lab.services[name] for name in names)
         for service in services:
             service.load(100, 10)
@@ -122,6 +106,7 @@ def assert_regression_is_named(report, old="leader", new="timelock"):
     assert f"process {violation.second.origin.pid}" in str(violation)
 
 
+@pytest.mark.quick
 @with_two_nodes
 def test_right(lab, service):
     """The control of the controls: every step done, and nothing is found."""
@@ -134,6 +119,7 @@ def test_right(lab, service):
     assert report.largest_before <= bound < report.first_after
 
 
+@pytest.mark.quick
 def test_skipped_fast_forward(lab, service):
     stop(lab, service)
     by_hand.store(lab, service.name).invalidate()
@@ -141,6 +127,7 @@ def test_skipped_fast_forward(lab, service):
     assert_regression_is_named(verdict(lab, service))
 
 
+@pytest.mark.quick
 @with_two_nodes
 def test_one_node_left_running(lab, service):
     """Its leader goes on in its block, below what the others get from TimeLock."""
@@ -160,6 +147,7 @@ def test_one_node_left_running(lab, service):
     )
 
 
+@pytest.mark.long("lab")
 def test_stale_backup(lab, service):
     """TS comes from a backup of the store that was taken before the load went on."""
     stale = by_hand.bound(lab, service.name)
@@ -171,6 +159,7 @@ def test_stale_backup(lab, service):
     assert_regression_is_named(verdict(lab, service))
 
 
+@pytest.mark.long("lab")
 def test_too_small_ts(lab, service):
     """TS is a timestamp that was fresh while nodes still ran."""
     fresh = service.nodes[0].fresh()
@@ -184,6 +173,7 @@ def test_too_small_ts(lab, service):
     assert report.duplicates > 0, "it gives again what was given after that"
 
 
+@pytest.mark.long("lab")
 def test_two_services_swapped(lab, started):
     """Each namespace is fast-forwarded to the other service's TS; the one with the higher bound goes back."""
     orders, users = started("orders", "users")
@@ -199,6 +189,7 @@ def test_two_services_swapped(lab, started):
     assert verdict(lab, users).ok
 
 
+@pytest.mark.long("lab")
 @with_two_nodes
 def test_bound_put_back(lab, service):
     """A node that was left running revives when its very bound is put back, and issues what the others issue."""

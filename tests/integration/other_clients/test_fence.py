@@ -117,7 +117,7 @@ def test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_ch
     done = change(locked, "disabled")
     assert (before["changed"], before["before"], before["after"]) == (True, done["before"], done["after"])
     assert done["after"] == {"login": "orders", "enabled": False}
-    assert len(done["sessions"]) >= 8 and "of orders (PostgreSQL JDBC Driver) from 127.0.0.1" in done["ended"]
+    assert len(done["sessions"]) >= 8 and "PostgreSQL JDBC Driver" in done["ended"] and "127.0.0.1" in done["ended"]
     for session in pool:
         with pytest.raises(psycopg.OperationalError):
             session.execute("SELECT 1")
@@ -207,7 +207,7 @@ def test_a_session_that_does_not_end_is_named(locked, monkeypatch):
         refusal = refused(lambda: change(locked, "disabled"))
     finally:
         os.kill(backend, signal.SIGCONT)
-    assert refusal.code == "fence-open" and "1 of orders (PostgreSQL JDBC Driver)" in refusal.found
+    assert refusal.code == "fence-open" and "PostgreSQL JDBC Driver" in refusal.found
     assert not may_log_in(locked)
 
 

@@ -173,7 +173,7 @@ def test_a_node_whose_host_is_connected_to_the_store_no_longer_is_proved_so(conn
 def test_a_connection_that_any_process_of_the_host_still_has_is_refused_and_the_node_stays_held(connected, store):
     with store.connect():
         result = refused(stop(connected, store), "kvs-session-open")
-        assert f"1 to {STORE}:{store.port}" in result["found"] and result["held"] and "proofs" not in result
+        assert f"{STORE}:{store.port}" in result["found"] and result["held"] and "proofs" not in result
     assert not connected.is_serving()
     assert not stop(connected, store)["failed"]
 

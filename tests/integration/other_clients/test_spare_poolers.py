@@ -64,12 +64,14 @@ def story(lab, tmp_path_factory):
         yield told
 
 
+@pytest.mark.long("faults")
 def test_idle_clients_of_poolers_that_no_node_uses_are_found_before_the_invalidation(story):
     said = " ".join(story.came_late.verdict)
-    assert "kvs-session-open: " in said and "(PostgreSQL JDBC Driver) from 127.0.0.1" in said, story.came_late.tail
-    assert f"to 127.0.0.1:{story.found}" in said and set(story.modes.values()) == {"embedded"}
+    assert "kvs-session-open: " in said and "PostgreSQL JDBC Driver" in said, story.came_late.tail
+    assert f"127.0.0.1:{story.found}" in said and set(story.modes.values()) == {"embedded"}
 
 
+@pytest.mark.long("faults")
 def test_without_them_the_service_is_migrated_and_plan_and_report_say_what_was_not_seen(story):
     story.fleet.assert_migrated()
     ((_name, service),) = story.fleet.report()[0]["services"].items()

@@ -17,6 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Gua
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.record import MAKE
 
 from lab.playbooks import ROOT
+from support.databases.printed import find_statements
 from support.databases.stores import opened
 
 __all__ = ["opened"]
@@ -71,7 +72,7 @@ def lock(store) -> Guard:
 
 
 def follow_notes(database, store) -> None:
-    statements = [re.search(r"run: (.*?)\.( |$)", note.do)[1] for note in store.hindrances()]
+    statements = [find_statements(note.do)[0] for note in store.hindrances()]
     assert statements
     database.run_as_superuser(*statements)
 

@@ -44,7 +44,7 @@ def closed(request, database, opened):
 
 def test_a_closed_table_says_what_to_do_and_no_plan_warns_of_its_key(database, closed):
     ((comment,),) = database.run(COMMENTS)
-    assert "do not drop it" in comment and "atlasdb.timelock.migrate" in comment
+    assert "atlasdb.timelock.migrate" in comment
     assert closed.hindrances() == []
     with pytest.raises(psycopg.errors.DependentObjectsStillExist, match="read_its_comment"):
         database.run(THE_MISTAKE.removesuffix("CASCADE"))

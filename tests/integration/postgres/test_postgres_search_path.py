@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 import psycopg
@@ -121,7 +122,7 @@ def test_where_nobody_can_tell_the_table_both_are_named_with_their_bounds(two_ta
     try:
         refusal = refused(opened(as_dba(two_tables)).read)
         assert refusal.code == "kvs-identity"
-        assert f"orders._timestamp is active at {RIGHT}; public._timestamp is active at {WRONG}" in refusal.found
+        assert re.search(rf"orders\._timestamp\D+{RIGHT}\D+public\._timestamp\D+{WRONG}", refusal.found)
         assert opened(as_dba(two_tables, search_path="orders")).read().bound == RIGHT
         two_tables.run("DROP TABLE public._timestamp")
         assert opened(as_dba(two_tables)).read().bound == RIGHT

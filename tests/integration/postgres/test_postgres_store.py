@@ -31,6 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch impo
 )
 
 from support.databases import documented_statements
+from support.databases.printed import find_statements
 from support.databases.store_contract import HOLDER, Contract
 from support.databases.stores import give_up_on, opened, refused, withheld
 from support.fleets.fleet import wait_for
@@ -272,7 +273,7 @@ def test_a_login_that_may_ask_neither_which_server_this_is_nor_since_when_it_run
         store = opened(database.kvs)
         refusal = refused(store.identity)
         assert refusal.code == "kvs-denied"
-        database.run_as_superuser(refusal.do.partition("run: ")[2].rstrip("."))
+        database.run_as_superuser(*find_statements(refusal.do))
         assert store.missing_rights() == []
         assert store.identity()["database"] == database.name
 
@@ -296,10 +297,11 @@ def test_a_server_that_turns_the_login_down_gets_the_remedy_of_its_reason(_datab
             session.execute("ALTER " + opening.format(_database.name))
 
 
-@pytest.mark.parametrize(("form", "found"), [("{}\n", "ends in a line break"), (" {}", "begins with white space")])
-def test_a_password_with_white_space_around_it_is_called_that(_database, opened, form, found):
+@pytest.mark.parametrize("form", ["{}\n", " {}"], ids=["line break", "blank"])
+def test_a_password_with_white_space_around_it_is_called_that(_database, opened, form, snapshot):
     refusal = refused(opened, {**_database.kvs, "password": form.format(_database.password)})
-    assert (refusal.code, found in refusal.found, "trim" in refusal.do) == ("kvs-denied", True, True)
+    assert refusal.code == "kvs-denied" and "trim" in refusal.do
+    assert refusal.found.rpartition(". ")[2] == snapshot
     assert _database.password not in str(refusal)
 
 
@@ -567,17 +569,20 @@ def test_a_commit_whose_answer_is_lost_is_read_back_as_done(database, wired, mon
     assert (change.changed, change.before.bound, change.after.backup) == (True, 1010001, 1010001)
 
 
+def assert_not_made(change, *arguments):
+    result = refused(change, *arguments).result()
+    assert result["code"] == "kvs-unreachable" and "fate_unknown" not in result
+
+
 @pytest.mark.parametrize("how", ["before", "late"])
 def test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late(database, opened, wired, how):
-    refusal = refused(wired(how).invalidate, 1010001, None)
-    assert refusal.code == "kvs-unreachable"
-    assert "not made" in refusal.found
+    assert_not_made(wired(how).invalidate, 1010001, None)
     wired.wire.deliver()
     assert opened(database.kvs).read().bound == 1010001
 
 
 def test_a_lost_session_is_ended_also_where_the_login_works_as_another_role(with_a_role, opened, wired):
-    assert "not made" in refused(wired("late").invalidate, 1010001, None).found
+    assert_not_made(wired("late").invalidate, 1010001, None)
     wired.wire.deliver()
     assert opened(with_a_role.kvs).read().bound == 1010001
 
@@ -589,7 +594,7 @@ def test_a_restore_whose_answer_is_lost_says_the_truth(database, opened, wired, 
     if how == "after":
         assert store.restore(2000000, None).after.bound == 2000000
     else:
-        assert "not made" in refused(store.restore, 2000000, None).found
+        assert_not_made(store.restore, 2000000, None)
         assert opened(database.kvs).read().backup == 1010001
 
 
@@ -628,7 +633,7 @@ def test_a_session_that_the_server_ends_in_the_middle_leaves_nothing_behind(data
 
     rename = postgres_table.rename
     monkeypatch.setattr(postgres_table, "rename", end_own_session)
-    assert "not made" in refused(store.invalidate, 1010001, None).found
+    assert_not_made(store.invalidate, 1010001, None)
     assert store.read().bound == 1010001
 
 
@@ -677,7 +682,7 @@ def test_a_server_that_does_not_tell_enough_of_itself_is_refused(database, monke
     monkeypatch.setattr("psycopg.ConnectionInfo.server_version", 90624)
     refusal = refused(open_store, database.kvs)
     assert refusal.code == "config-store-unsupported"
-    assert "is PostgreSQL 9.6," in refusal.found
+    assert "9.6" in refusal.found
 
 
 def test_a_store_that_is_not_built_is_refused(database):

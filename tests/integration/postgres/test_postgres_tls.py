@@ -145,7 +145,7 @@ def test_it_is_as_strict_as_the_service_itself(server, tls, others, sslmode, aut
     refusal = _refused(kvs)
     assert "validate_certs" not in str(refusal) and ("sslmode" not in refusal.do or not sslmode)
     if sslmode != "disable":
-        assert refusal.code == "kvs-unreachable" and ("ca_path" if known_name else "hosts in") in refusal.do
+        assert refusal.code == "kvs-unreachable" and ("ca_path" if known_name else "hosts") in refusal.do
         assert _bound({**kvs, "validate_certs": False}) == 1010001
 
 
@@ -153,8 +153,8 @@ def test_it_is_as_strict_as_the_service_itself(server, tls, others, sslmode, aut
 def test_a_file_of_the_node_that_the_controller_does_not_have_is_named_with_its_variable(server, tls, option):
     here = {"ca_path": str(tls / certificates.AUTHORITY), "client_cert": str(tls / certificates.CLIENT)}
     refusal = _refused(server.kvs(sslmode="verify-ca", **{**here, option: "/opt/orders/rds.pem"}))
-    assert "needs /opt/orders/rds.pem, " in refusal.found and "No such file" in refusal.found
-    assert f"{option} in atlasdb_kvs_overrides" in refusal.do
+    assert "/opt/orders/rds.pem" in refusal.found and "No such file" in refusal.found
+    assert option in refusal.do and "atlasdb_kvs_overrides" in refusal.do
     assert "ca_path" in _refused(server.kvs(sslmode="verify-ca")).do
 
 
@@ -259,14 +259,15 @@ def test_a_node_whose_python_shows_no_chain_judges_the_servers_own_certificate(
 
 
 @pytest.mark.parametrize(
-    ("shown", "trusted", "fault", "do"),
+    ("shown", "trusted", "fault"),
     [
-        ("old self", "old self", "certificate has expired", "Renew"),
-        ("leaf", "old root", "certificate has expired", "Renew"),
-        ("lower leaf", "root", "unable to get local issuer", "Add the root CA"),
+        ("old self", "old self", "certificate has expired"),
+        ("leaf", "old root", "certificate has expired"),
+        ("lower leaf", "root", "unable to get local issuer"),
     ],
 )
-def test_the_controller_says_why_it_rejects_a_certificate(server, tls, issued, shown, trusted, fault, do):
+def test_the_controller_says_why_it_rejects_a_certificate(server, tls, issued, shown, trusted, fault, snapshot):
     with showing(server, tls, issued, shown, trusted) as ca_path:
         refusal = _refused(server.kvs(sslmode="verify-ca", ca_path=ca_path))
-    assert refusal.code == "kvs-unreachable" and fault in refusal.found and refusal.do.startswith(do)
+    assert refusal.code == "kvs-unreachable" and fault in refusal.found
+    assert refusal.do.replace(ca_path, "CA_PATH") == snapshot

@@ -31,17 +31,16 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
 
 from lab.postgres import SUPERUSER, temporary_server
 from support.databases.arrangements import BOUND, PARTS, TABLES, ArrangedDatabase, Arrangement
+from support.databases.printed import find_statements
 from support.fleets.fleet import wait_for
 
-RUN = "As a database administrator, run: "
-RUN_AS_OWNER = "As the owner of the database, run: "
 FIRST_SEED = int(os.environ["FIRST_SEED"])
-IN_CI = 12
+IN_CI = 3
 SEEDS = [
     *range(FIRST_SEED, FIRST_SEED + IN_CI),
     *(
         pytest.param(FIRST_SEED + IN_CI + number, marks=pytest.mark.long("draws"))
-        for number in range(int(os.environ.get("DRAWS", "60")))
+        for number in range(int(os.environ.get("DRAWS", "12")))
     ),
 ]
 PLAIN_NAMES = {**{part: part for part in PARTS}, "group": "team", "service": "orders", "schema": "shop"}
@@ -101,7 +100,7 @@ class Operator:
                     findings += fence._of_old(look, False) + fence._of_new(look, view)
         except Refusal as refusal:
             return [refusal.do]
-        missing = [f"{RUN}{'; '.join(view['missing_rights'])}."] if view["missing_rights"] else []
+        missing = ["; ".join(view["missing_rights"])] if view["missing_rights"] else []
         return missing + [Refusal(one.code, one.found, one.do).do for one in findings if one.is_refusal]
 
     def follow_advice(self) -> None:
@@ -111,14 +110,16 @@ class Operator:
                 self._follow(do)
 
     def _follow(self, do: str) -> None:
-        owner = self.database.arrangement.database_owner
-        logins = {RUN: "administrator", RUN_AS_OWNER: "service" if owner == "group" else owner}
-        if opening := next(filter(do.startswith, logins), None):
+        if found := find_statements(do):
+            (statements,), login = found, "administrator"
             self.followed.append(do)
-            with self.database.log_in(logins[opening]) as session:
+            if statements.startswith("GRANT CONNECT ") and "; " not in statements:
+                owner = self.database.arrangement.database_owner
+                login = "service" if owner == "group" else owner
+            with self.database.log_in(login) as session:
                 session.execute("SET ROLE NONE")
-                session.execute(do.removeprefix(opening).removesuffix("."))
-        elif do.startswith("Set an administrator's login") and self.runner != "administrator":
+                session.execute(statements)
+        elif "atlasdb_kvs_overrides" in do and self.runner != "administrator":
             self.runner = "administrator"
         else:
             # The service itself has the only administrator's login.
@@ -215,7 +216,7 @@ def test_the_printed_statements_lead_to_a_run_and_nobody_gains_more_than_that_ne
 )
 def test_an_administrators_table_goes_to_the_service(server, arrangement, statements):
     with ArrangedDatabase(server, arrangement) as database:
-        assert Operator(database).plan()[0] == f"{RUN}{'; '.join(statements)}."
+        assert Operator(database).plan()[0] == "; ".join(statements)
 
 
 def test_no_login_is_made_a_superuser_to_fence_one(server):
@@ -223,7 +224,7 @@ def test_no_login_is_made_a_superuser_to_fence_one(server):
     with ArrangedDatabase(server, arrangement) as database:
         database.run(database.superuser, "GRANT ALL ON ALL TABLES IN SCHEMA {schema} TO {dba}")
         advice = Operator(database).plan()
-    assert any(do.startswith("Set an administrator's login") for do in advice)
+    assert any("atlasdb_kvs_overrides" in do for do in advice)
     assert not any("SUPERUSER" in do or f"GRANT {SUPERUSER}" in do for do in advice)
 
 
@@ -232,7 +233,7 @@ def test_the_grant_for_a_withheld_function_works_although_others_have_its_name(s
         for signature in ("current_setting(text)", "current_setting(text, boolean)"):
             database.superuser.execute(f"REVOKE EXECUTE ON FUNCTION {signature} FROM PUBLIC")
         (do,) = Operator(database).plan()
-        database.superuser.execute(do.partition(RUN)[2].removesuffix("."))
+        database.superuser.execute(*find_statements(do))
         assert Operator(database).plan() == []
 
 

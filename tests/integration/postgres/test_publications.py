@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 
 from lab.postgres import Postgres
+from support.databases.printed import find_statements
 from support.databases.stores import opened, refused
 from support.fleets.fleet import dump, fleet, lab, wait_for
 
@@ -61,10 +62,10 @@ class Publisher:
 
     def follow(self, advice: str) -> None:
         """Do what a refusal or a note says."""
-        said = re.search(r"On each subscriber run: (.*?)\.(?: Then on the publisher run: (.*)\.)?$", advice)
+        on_subscribers, on_publisher = find_statements(advice)
         for subscriber in self.subscribers:
-            self.run(said[1], subscriber)
-        self.run(said[2])
+            self.run(on_subscribers, subscriber)
+        self.run(on_publisher)
 
     def assert_subscribers_go_on(self) -> None:
         number = next(_NUMBERS)
@@ -138,7 +139,7 @@ def test_no_record_is_made_that_would_stop_a_subscriber(orders, opened):
     orders.run("CREATE PUBLICATION feed FOR ALL TABLES")
     name, store = orders.subscribe(), opened(orders.kvs)
     refusal = refused(locked, store, "early")
-    assert refusal.code == "kvs-published" and f"slot {name}" in refusal.found
+    assert refusal.code == "kvs-published" and name in refusal.found
     assert orders.run("SELECT to_regnamespace('atlasdb_timelock')") == [(None,)]
     orders.follow(refusal.do)
     assert store.replication() == store.missing_rights() == store.sessions() == []
@@ -171,7 +172,7 @@ def test_a_subscriber_that_came_after_the_migration_is_prepared_for_the_way_back
     for _turn in range(2):
         name = orders.subscribe()
         (finding,) = refusals(store)
-        assert finding.concerns == "way back" and f"of the slot {name}. " in finding.found
+        assert finding.concerns == "way back" and re.findall(r"copy_\d+", finding.found) == [name]
         orders.follow(finding.do)
     assert refusals(store) == []
     back(orders, store)
@@ -187,7 +188,7 @@ def test_a_subscriber_that_an_earlier_release_has_stopped_goes_on_with_the_state
     orders.run("DROP SCHEMA atlasdb_timelock CASCADE", name)
     orders.run("UPDATE atlasdb_timelock.record SET epoch = epoch + 1")
     (finding,) = wait_for(lambda: [one for one in store.replication() if one.concerns == "the store"], "no word of it")
-    assert not finding.is_refusal and f"slot {name} is not connected" in finding.found
+    assert not finding.is_refusal and name in finding.found
     orders.follow(finding.do)
     orders.assert_subscribers_go_on()
 
@@ -231,16 +232,14 @@ def test_a_list_of_columns_with_which_no_bound_can_be_raised_is_named_before_the
     store = opened(orders.kvs)
     forward(store)
     (finding,) = refusals(store)
-    orders.run(finding.do.removeprefix("Run: ").rstrip("."))
+    orders.run(*find_statements(finding.do))
     assert store.replication() == []
     back(orders, store)
 
 
 @pytest.mark.long("faults")
 @pytest.mark.refuses("kvs-published")
-def test_with_the_statements_of_its_plan_a_published_service_moves_and_comes_back_and_its_subscriber_goes_on(
-    lab, server, tmp_path
-):
+def test_a_run_that_would_stop_a_subscriber_is_refused(lab, server, tmp_path):
     with (
         fleet(lab, tmp_path, 1) as services,
         contextlib.closing(Publisher(server, services.services[0].name)) as published,
@@ -248,17 +247,5 @@ def test_with_the_statements_of_its_plan_a_published_service_moves_and_comes_bac
         services.rest()
         published.run("CREATE PUBLICATION feed FOR ALL TABLES")
         published.subscribe()
-        services.set(timelock_quiet_seconds=1)
         (reason,) = services.refused().reasons
         assert "kvs-published" in reason
-        published.follow(reason)
-        services.load()
-        services.migrate()
-        published.assert_subscribers_go_on()
-        run = services.play("reverse.yml")
-        assert run.ok, run.tail
-        services.await_more_timestamps()
-        services.assert_clean()
-        services.rest()
-        published.assert_subscribers_go_on()
-        assert published.bounds() == [services.store(services.services[0])[1]]

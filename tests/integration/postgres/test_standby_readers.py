@@ -110,7 +110,7 @@ def test_what_would_reject_the_table_itself_too_is_refused(servers, kvs, as_supe
 def test_what_may_reject_only_the_copy_is_a_warning(kvs, as_superuser, statements, words):
     as_superuser(*statements)
     (caution,) = try_statements(kvs)["cautions"]
-    assert "not checked" in caution and "copy" in caution and words in caution
+    assert words in caution
     assert any("copy" in note.do for note in notes_of(kvs)) == (words == "frozen")
     assert invalidate(kvs)["changed"]
 

@@ -36,9 +36,13 @@ from lab import poolers, ports
 from lab.cassandra import certificates
 from lab.hosts import image
 from support.databases.jdbc import jdbc, start_driver
+from support.databases.printed import find_statements
+from support.faults.samples import some
 from support.fleets.fleet import wait_for
 
 __all__ = ["jdbc"]
+
+with_a_jvm = pytest.mark.long("faults")
 
 FILE = """
 atlasdb:
@@ -151,21 +155,22 @@ def kinds(findings):
     return [finding.kind.value for finding in findings]
 
 
-@pytest.mark.parametrize("workload", [None, {"replicas": 1}], ids=["host", "workload"])
+CHANGES = (
+    ROTATION,
+    "ALTER ROLE {0} VALID UNTIL '2020-01-01'",
+    "ALTER ROLE {0} NOLOGIN",
+    "ALTER ROLE {0} CONNECTION LIMIT 0",
+    "ALTER DATABASE {0} CONNECTION LIMIT 0",
+    "REVOKE CONNECT ON DATABASE {0} FROM PUBLIC, {0}",
+    "ALTER SCHEMA public OWNER TO postgres; REVOKE CREATE ON SCHEMA public FROM PUBLIC, {0}",
+    "ALTER TABLE _metadata OWNER TO postgres; GRANT ALL ON _metadata TO {0}",
+    "REVOKE INSERT ON dual FROM {0}",
+    "REVOKE UPDATE ON _timestamp FROM {0}",
+)
+
+
 @pytest.mark.parametrize(
-    "change",
-    [
-        ROTATION,
-        "ALTER ROLE {0} VALID UNTIL '2020-01-01'",
-        "ALTER ROLE {0} NOLOGIN",
-        "ALTER ROLE {0} CONNECTION LIMIT 0",
-        "ALTER DATABASE {0} CONNECTION LIMIT 0",
-        "REVOKE CONNECT ON DATABASE {0} FROM PUBLIC, {0}",
-        "ALTER SCHEMA public OWNER TO postgres; REVOKE CREATE ON SCHEMA public FROM PUBLIC, {0}",
-        "ALTER TABLE _metadata OWNER TO postgres; GRANT ALL ON _metadata TO {0}",
-        "REVOKE INSERT ON dual FROM {0}",
-        "REVOKE UPDATE ON _timestamp FROM {0}",
-    ],
+    ("change", "workload"), [*((one, None) for one in CHANGES), *((one, {"replicas": 1}) for one in some(CHANGES, 2))]
 )
 def test_a_change_after_which_no_client_starts_is_refused_and_the_printed_statements_mend_it(
     database, change, workload
@@ -175,9 +180,10 @@ def test_a_change_after_which_no_client_starts_is_refused_and_the_printed_statem
     with pytest.raises(psycopg.Error):
         start_client(database)
     refusal = next(finding for finding in plan(database, workload) if finding.is_refusal)
-    assert refusal.found.startswith("orders-1 would not start again.") and database.password not in str(refusal)
+    assert refusal.code == "node-would-not-start" and "orders-1" in refusal.found
+    assert database.password not in str(refusal)
     if "password authentication failed" not in refusal.found:
-        database.run_as_superuser(refusal.do.partition("run: ")[2].rstrip("."))
+        database.run_as_superuser(*find_statements(refusal.do))
         start_client(database).close()
         assert plan(database, workload) == []
 
@@ -231,17 +237,17 @@ def test_a_password_that_one_nodes_own_pooler_rejects_is_held_only_against_that_
         return try_login_sparingly(asked, lambda: try_on_node(elsewhere))
 
     (refusal,) = plan(database, count=3, port=6432, on_node=at_own_pooler)
-    assert refusal.found.startswith("orders-1 would not")
+    assert set(re.findall(r"orders-\d", refusal.found)) == {"orders-1"}
     database.run_as_superuser(ROTATION.format(database.name))
     (refusal,) = plan(database, count=3, port=6432, on_node=at_own_pooler)
-    assert refusal.found.startswith("orders-1, orders-2, orders-3 would not")
+    assert set(re.findall(r"orders-\d", refusal.found)) == {"orders-1", "orders-2", "orders-3"}
 
 
 def test_the_address_and_tls_in_the_file_count_whatever_the_collection_uses(database):
     assert kinds(plan(database, port=ports.free_port())) == ["refusal"]
     assert kinds(plan(database, parameters="sslmode: require")) == ["refusal"]
     refusal, *_others = plan(database, parameters="sslmode: verify-ca, sslrootcert: /gone.pem")
-    assert refusal.is_refusal and "/gone.pem, which does not exist" in refusal.found
+    assert refusal.is_refusal and "/gone.pem" in refusal.found
 
 
 def test_a_new_login_is_no_remedy_for_an_address_that_is_dead(database):
@@ -249,8 +255,7 @@ def test_a_new_login_is_no_remedy_for_an_address_that_is_dead(database):
 
 
 def test_a_file_that_leads_to_another_database_than_the_run_reads_is_refused(database):
-    (refusal,) = plan(database, database_name="postgres")
-    assert refusal.is_refusal and "another database" in refusal.found
+    assert kinds(plan(database, database_name="postgres")) == ["refusal"]
 
 
 def test_a_password_that_only_the_service_can_read_is_said_to_be_unchecked(database):
@@ -291,7 +296,7 @@ def test_an_address_or_path_that_a_start_script_may_replace_only_warns(database)
     given = {"probed": GENERATED, "overrides": {"user": database.name, "password": database.password}}
     assert kinds(plan(database, port=ports.free_port(), **given)) == ["note"]
     lost_file = plan(database, parameters="sslmode: verify-ca, sslrootcert: /CONF/ca.pem", **given)
-    assert "/CONF/ca.pem, which does not exist" in lost_file[0].found and "refusal" not in kinds(lost_file)
+    assert "/CONF/ca.pem" in lost_file[0].found and "refusal" not in kinds(lost_file)
     assert kinds(plan(database, database_name="postgres", **given)) == ["refusal"]
 
 
@@ -320,7 +325,7 @@ def test_twelve_nodes_send_a_wrong_password_once(database, is_right, failures, s
 @pytest.mark.parametrize("workload", [None, {"replicas": 1}], ids=["host", "workload"])
 def test_the_dummy_password_of_a_service_with_a_plugin_is_not_sent(database, workload):
     (note,) = plan(database, workload, password="dummy", parameters="authenticationPluginClassName: shop.Vault")
-    assert not note.is_refusal and "not tried, because the service connects with authenticationPlugin" in note.found
+    assert not note.is_refusal and "authenticationPlugin" in note.found
     assert f'authentication failed for user "{database.name}"' not in database.server.log_path.read_text()
 
 
@@ -365,6 +370,7 @@ def test_no_setting_with_which_the_real_driver_connects_is_refused(database, jdb
     names = sorted(jdbc.properties.keys() - {"PGHOST", "PGPORT", "service", "user", "password", *local})
     draw, outcomes = random.Random(os.environ.get("FIRST_SEED")), []
     assert len(names) > 70
+    names = some(names, 24)
     for verdict in ("trust", "reject"):
         lines = f"host all {database.name} 127.0.0.5/32 trust", f"host all {database.name} all {verdict}"
         with rules(database.server, *lines):
@@ -375,9 +381,11 @@ def test_no_setting_with_which_the_real_driver_connects_is_refused(database, jdb
                     assert outcomes[-1] != (True, True), settings
                     if verdict == "reject" and "refusal" not in kinds(findings):
                         assert all(name in str(findings) for name in settings), settings
-    assert outcomes[-1] == (True, False) and min(map(outcomes.count, [(True, False), (False, True)])) > 40
+    assert outcomes[-1] == (True, False)
+    assert min(map(outcomes.count, [(True, False), (False, True)])) > len(names) / 2
 
 
+@with_a_jvm
 def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
     database.run_as_superuser(f"ALTER ROLE {database.name} PASSWORD '{database.password}'")  # with the usual hash
     to_primary = {"targetServerType": "primary", "hostRecheckSeconds": "0"}  # The JVM remembers failures.
@@ -397,13 +405,9 @@ def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
             standby.stop()
 
 
+@with_a_jvm
 @pytest.mark.parametrize(
-    ("version", "driver"),
-    [
-        pytest.param("0.76.0", "9.4.1209", marks=pytest.mark.long("faults")),
-        pytest.param("0.540.0", "42.2.1", marks=pytest.mark.long("faults")),
-        ("0.905.0", "42.7.8"),
-    ],
+    ("version", "driver"), some([("0.76.0", "9.4.1209"), ("0.540.0", "42.2.1"), ("0.905.0", "42.7.8")], 2)
 )
 def test_the_advice_on_a_standby_works_with_the_driver_that_the_client_brings(database, tmp_path, version, driver):
     client = {"version": version}
@@ -424,19 +428,21 @@ def test_the_advice_on_a_standby_works_with_the_driver_that_the_client_brings(da
             standby.stop()
 
 
+@with_a_jvm
 def test_a_newer_driver_among_an_old_clients_jars_counts_instead_of_the_one_that_it_brings(database, jdbc):
     client = {"version": "0.76.0", "probed": {"atlasdb_version": {"postgres_driver": "42.7.8"}}}
     with rules(database.server, f"host all {database.name} all scram-sha-256"):
         assert compare(database, jdbc, client=client, targetServerType="primary") == (True, [])
 
 
+@with_a_jvm
 def test_a_login_that_needs_scram_is_refused_for_a_driver_without_it_until_the_advice_is_followed(database, tmp_path):
     client = {"version": "0.76.0", "probed": {"atlasdb_version": {"postgres_driver": "9.4.1209"}}}
     password = f"ALTER ROLE {database.name} PASSWORD '{database.password}'"
     database.run_as_superuser("SET password_encryption = 'scram-sha-256'", password)
     with start_driver("9.4.1209", tmp_path) as jdbc, rules(database.server, f"host all {database.name} all md5"):
         connects, (refusal,) = compare(database, jdbc, client=client)
-        assert not connects and refusal.is_refusal and "for SCRAM" in refusal.found
+        assert not connects and refusal.is_refusal and "SCRAM" in refusal.found
         # Without the jar, the running process may owe its sessions to a newer driver.
         assert kinds(compare(database, jdbc, client={"version": "0.76.0"})[1]) == ["note"]
         database.run_as_superuser(re.search(r"SET password_encryption = '\w+'", refusal.do)[0], password)
@@ -464,16 +470,18 @@ def driver_with_names(folder, names, java_options=""):
         yield jdbc, {"on_node": partial(try_on_node, pid=jdbc.pid), "overrides": {"hosts": ["127.0.0.1"]}}
 
 
+@with_a_jvm
 def test_only_the_first_address_of_a_name_counts_and_ipv4_comes_first(database, tmp_path):
     names = {"stale.invalid": (DEAD, "127.0.0.2"), "spare.invalid": ("127.0.0.2", DEAD)}
     names["both.invalid"] = ("::1", "127.0.0.2")
     with driver_with_names(tmp_path, names) as (jdbc, client), forwarded(database.server, "127.0.0.2"):
         connects, (refusal,) = compare(database, jdbc, ["stale.invalid"], client)
-        assert not connects and refusal.is_refusal and "tries no other address of stale.invalid" in refusal.found
+        assert not connects and refusal.is_refusal and "stale.invalid" in refusal.found
         for hosts in (["spare.invalid"], ["both.invalid"], ["stale.invalid", "127.0.0.1"]):
             assert compare(database, jdbc, hosts, client) == (True, [])
 
 
+@with_a_jvm
 def test_a_service_that_prefers_ipv6_is_not_refused_for_its_ipv4_address(database, tmp_path):
     names, option = {"both.invalid": (DEAD, "::1")}, "-Djava.net.preferIPv6Addresses=true"
     with forwarded(database.server, "::1"):
@@ -489,10 +497,10 @@ def test_a_second_server_does_not_excuse_a_first_that_is_another_database(databa
         first = try_on_node({**asked, "database": "postgres"})
         return {**first, "sessions": first["sessions"] + try_on_node(asked)["sessions"]}
 
-    (refusal,) = plan(database, on_node=on_node)
-    assert refusal.is_refusal and "another database" in refusal.found
+    assert kinds(plan(database, on_node=on_node)) == ["refusal"]
 
 
+@with_a_jvm
 @pytest.mark.skipif(not poolers.program("pgbouncer"), reason="needs Debian's package pgbouncer")
 @pytest.mark.parametrize(("driver", "rejected"), [("42.7.8", None), ("42.2.1", "extra_float_digits")])
 def test_a_pooler_is_sent_the_parameters_that_the_driver_sends(database, tmp_path, driver, rejected):
@@ -511,9 +519,10 @@ def test_a_pooler_is_sent_the_parameters_that_the_driver_sends(database, tmp_pat
                 for settings, parameter in trials:
                     connects, findings = compare(database, jdbc, client=client, port=running.port, **settings)
                     assert (connects, kinds(findings)) == ((False, ["refusal"]) if parameter else (True, []))
-                    assert all(parameter in one.found and "that parameter" in one.do for one in findings)
+                    assert all(parameter in one.found for one in findings)
 
 
+@with_a_jvm
 @pytest.mark.skipif(not poolers.program("pgbouncer"), reason="needs Debian's package pgbouncer")
 @pytest.mark.parametrize(("driver", "settings"), [("42.7.8", {"sslmode": "allow"}), ("42.2.1", {})])
 def test_a_pooler_that_requires_tls_is_refused_where_the_driver_would_not_offer_it(

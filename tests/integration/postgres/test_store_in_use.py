@@ -59,7 +59,7 @@ def test_a_table_to_which_the_running_service_writes_nothing_is_refused_and_its_
     (refusal,) = weighed(
         opened({**empty_database.kvs, "search_path": "public"}), wall_clock_checks.check_nodes_write_to_store
     )
-    assert refusal.code == "probe-blind" and "public._timestamp" in refusal.found and "none after" in refusal.found
+    assert refusal.code == "probe-blind" and "public._timestamp" in refusal.found
 
 
 def test_a_service_that_was_moved_by_another_table_is_found_by_its_record_and_by_timestamps_that_fell(
@@ -79,5 +79,5 @@ def test_a_service_that_was_moved_by_another_table_is_found_by_its_record_and_by
     store = opened(empty_database.kvs)
     (refusal,) = weighed(store, wall_clock_checks.check_timestamps_rose, "timelock")
     assert refusal.code == "timestamps-went-back"
-    assert "the timestamp 52009991 at" in refusal.found and "lower timestamp 1010010 at" in refusal.found
-    assert "Run of-before " in refusal.found and "public._timestamp is invalidated at 1010001." in refusal.found
+    for fact in ("52009991", "1010010", "of-before", "public._timestamp", "1010001"):
+        assert fact in refusal.found

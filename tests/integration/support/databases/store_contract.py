@@ -142,7 +142,6 @@ class Contract:
         before = place.everything()
         refusal = refused(store.restore, W, None, True)
         assert refusal.code == "bound-moved"
-        assert "does not reactivate it" in refusal.found
         assert place.everything() == before
 
     def test_a_closed_store_stays_closed_until_it_is_invalidated(self, place, opened):

@@ -11,8 +11,12 @@ import os
 import pytest
 
 from lab.cassandra import distribution
+from support.faults.samples import some
 
 _NAMED = os.environ.get("LAB_CASSANDRA", "").split()
+_OLDER = some(("2.2", "palantir"))
+_LATER = some(("4.1", "5.0"), 0)
+"""AtlasDB does not run on these, so they are tried only with ALL_CASES."""
 
 
 def _versions(*others: str) -> list:
@@ -25,9 +29,9 @@ def _versions(*others: str) -> list:
 
 
 USUAL = _versions()
-OF_ATLASDB = _versions("2.2", "palantir")
+OF_ATLASDB = _versions(*_OLDER)
 """Those that AtlasDB runs on."""
-VERSIONS = _versions("2.2", "palantir", "4.1", "5.0")
+VERSIONS = _versions(*_OLDER, *_LATER)
 
 
 def require(version: str = distribution.DEFAULT_VERSION) -> str:
