@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from lab.hosts import programs
 from lab.timelock import certificates
 from support.fleets.host_fleet import host_fleet
 
@@ -13,6 +14,9 @@ def test_a_service_that_does_not_start_on_timelock_is_rolled_back_and_the_next_r
     with host_fleet(tmp_path, {"orders": 1}, rate=3) as fleet:
         (node,) = fleet.nodes
         embedded = node.config_path.read_bytes()
+        # A start that systemd repeats is given up only after atlasdb_start_timeout.
+        node.on.write(f"{programs.UNITS}/orders.service.d/once.conf", "[Service]\nRestart=no\n")
+        node.on.run("systemctl", "daemon-reload")
 
         with fleet.paused("end-invalidate") as run:
             node.trust(certificates.make()["ca.pem"])
