@@ -216,7 +216,7 @@ def test_the_printed_statements_lead_to_a_run_and_nobody_gains_more_than_that_ne
 )
 def test_an_administrators_table_goes_to_the_service(server, arrangement, statements):
     with ArrangedDatabase(server, arrangement) as database:
-        assert Operator(database).plan()[0] == "; ".join(statements)
+        assert find_statements(Operator(database).plan()[0]) == ["; ".join(statements)]
 
 
 def test_no_login_is_made_a_superuser_to_fence_one(server):

@@ -9,7 +9,7 @@ import re
 
 _QUOTED = r""""[^"]*"|'[^']*'|\$\$.*?\$\$"""
 _STATEMENTS = re.compile(
-    rf"""\b(?:ALTER|CREATE|DO|DROP|GRANT|REVOKE|SET|UPDATE) (?:{_QUOTED}|[^"'])*?(?=\.(?: |$)|$)""", re.DOTALL
+    rf"""\b(?:ALTER|COMMENT|CREATE|DO|DROP|GRANT|REVOKE|SET|UPDATE) (?:{_QUOTED}|[^"'])*?(?=\.(?: |$)|$)""", re.DOTALL
 )
 
 
