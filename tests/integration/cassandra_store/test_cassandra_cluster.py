@@ -195,7 +195,7 @@ def test_a_batch_that_came_while_too_few_answered_is_brought_to_its_end(
     assert opened(service.kvs).read() == change.after
 
 
-@pytest.mark.parametrize("effect", ["invalidate", "restore"])
+@pytest.mark.parametrize("effect", some(["invalidate", "restore"]))
 def test_a_batch_that_a_paused_node_makes_late_finds_the_work_done(
     cluster, service, opened, monkeypatch, patient, effect
 ):

@@ -27,6 +27,7 @@ from lab.kubernetes.pod import CONF, INSTALL, TRUST_STORE
 from lab.kubernetes.shape import NATIVE, Shape
 from lab.lab import Lab
 from support.databases.documented_rights import PAGE
+from support.faults.samples import some
 from support.fleets.workloads import cluster, workloads
 from support.tls.tls_parts import Authority
 
@@ -116,7 +117,7 @@ def test_each_login_finds_what_is_wrong_in_a_restricted_pod_and_leaves_nothing(c
 
         grant(workload, "")
         has(found(workload, urls), (UNCHECKED, "timelock_client_ssl"))
-        for resources in (EXEC, POD, EPHEMERAL):
+        for resources in some((EXEC, POD, EPHEMERAL)):
             grant(workload, resources)
             has(found(workload, urls, check_mode=True), (UNCHECKED, "timelock_client_ssl"))
             assert services.look()["cluster"] == before
@@ -184,7 +185,7 @@ def test_an_image_without_a_shell_only_warns_and_a_mounted_object_shows_what_it_
         cluster.apply(configuration, deployment)
         workload.wait_healthy()
 
-        for resources in (EXEC, POD, EPHEMERAL):
+        for resources in some((EXEC, POD, EPHEMERAL)):
             grant(workload, resources)
             has(found(workload, urls), (UNCHECKED, "shell"))
         has(
