@@ -123,9 +123,10 @@ def _build(folder: Path, packages: Sequence[str]) -> None:
     # It mounts /proc, /sys and /dev there. If it outlives a killed run, the next one must not remove files in those.
     bootstrap = ["unshare", "--mount", "mmdebstrap", "--quiet", "--variant=minbase"]
     _run(*bootstrap, f"--include={','.join(packages)}", *hooks, SUITE, made)
-    # The lock has no hashes of builds for the hosts' Python.
+    # The lock has no hashes of builds for the hosts' Python, and some indirect dependencies in it need a later one.
     versions = made / "tmp/versions.txt"
-    versions.write_text("\n".join(re.findall(r"(?m)^\S+==\S+", LOCK.read_text(encoding="utf-8"))))
+    direct = "|".join(name.partition("[")[0] for name in LIBRARY_NAMES)
+    versions.write_text("\n".join(re.findall(rf"(?im)^(?:{direct})==\S+", LOCK.read_text(encoding="utf-8"))))
     _run(
         sys.executable, "-m", "pip", "install", "--quiet", "--target", made / LIBRARIES, "--python-version", PYTHON,
         "--only-binary=:all:", "--constraint", versions, *LIBRARY_NAMES,
