@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from lab.kubernetes.shape import RECREATE, Shape
+from support.databases import fence_logins
 from support.databases.thrift_session import ThriftSession
 from support.fleets.cluster_only import CassandraInPods, WaitingPod, inside
 from support.fleets.fleet import CASSANDRA
@@ -51,11 +52,13 @@ def services(inside, cassandra, tmp_path, monkeypatch):
         made.network = inside.controller.inside
         made.start()
         yield made
+        # Its pods would be strangers to the next test.
+        workload.kubectl("delete", workload.unit, "--cascade=foreground")
 
 
-def _write(services, inside, hosts: dict) -> None:
+def _write(services, inside, hosts: dict, **variables: object) -> None:
     def change(everything: dict) -> None:
-        everything["vars"].update(timelock_via_kubernetes=[inside.namespace])
+        everything["vars"].update(variables, timelock_via_kubernetes=[inside.namespace])
         everything["children"]["cassandra_nodes"] = {"hosts": hosts}
 
     services.write(change)
@@ -69,6 +72,21 @@ def _host_of(pod: WaitingPod, python: Path, folder: Path) -> dict:
     return {"ansible_host": pod.address, "ansible_python_interpreter": str(there)}
 
 
+def test_without_a_proof_the_plan_names_both_and_with_a_fence_it_migrates(inside, services):
+    (workload,) = services.workloads
+    _write(services, inside, {})
+
+    (reason,) = services.play("plan.yml").reasons
+
+    assert all(word in reason for word in ("proof-missing", "cassandra_nodes", "atlasdb_kvs_new_login")), reason
+
+    _write(services, inside, {}, **fence_logins.for_a_fence(inside.lab, workload))
+    services.migrate()
+
+    services.assert_migrated()
+    assert not fence_logins.old_may_log_in(inside.lab, workload)
+
+
 def test_the_hosts_of_cassandra_show_the_pods_and_a_stranger_and_all_are_needed(inside, cassandra, services, tmp_path):
     (workload,) = services.workloads
     hosts = {pod.name: _host_of(pod, inside.lab.layout.host_python, tmp_path) for pod in cassandra.pods}
@@ -79,6 +97,7 @@ def test_the_hosts_of_cassandra_show_the_pods_and_a_stranger_and_all_are_needed(
         reasons = " ".join(services.play("plan.yml").reasons)
 
     assert cassandra.addresses[0] in reasons and "kvs-session-open" in reasons, reasons
+
     _write(services, inside, hosts)
     services.migrate()
 

@@ -56,10 +56,26 @@ def _write(fleet: HostFleet, **variables: object) -> None:
     fleet.write(change)
 
 
-def test_a_migration_goes_through_a_host_leaves_nothing_there_and_outlasts_its_loss(fleet):
+def _play_until_done(fleet: HostFleet, playbook: str, *steps: str) -> None:
+    """One run for each of these steps, which change TimeLock or the store, loses the gate there. The last does not."""
+    gate = fleet.lab.hosts[GATE]
+    for step in steps:
+        with fleet.paused(f"begin-{step}", playbook=playbook) as run:
+            gate.cut_off()
+        gate.link_up()
+        assert not run.ok and GATE in " ".join(run.verdict), run.tail
+    run = fleet.play(playbook)
+    assert run.ok, run.tail
+
+
+def test_each_procedure_goes_through_a_host_leaves_nothing_there_and_outlasts_its_loss(fleet):
     lab, gate = fleet.lab, fleet.lab.hosts[GATE]
     beyond = [network.STORE_ADDRESS, *network.OTHER_ADDRESSES, *(host.address for host in lab.timelock.hosts)]
     with network.inside(network.make_remote(lab.hosts.hub, len(lab.hosts.all) + 1, beyond)):
+        _write(fleet, timelock_timeout=3)
+        run = fleet.play("plan.yml")
+        assert not run.ok and "kvs-unreachable" in " ".join(run.reasons), run.tail
+
         _let_forward(gate, "no")
         _write(fleet, timelock_via=GATE, timelock_timeout=3)
         run = fleet.play("plan.yml")
@@ -69,10 +85,17 @@ def test_a_migration_goes_through_a_host_leaves_nothing_there_and_outlasts_its_l
 
         _let_forward(gate, "yes")
         _write(fleet, timelock_via=GATE)
-        with fleet.paused("begin-invalidate") as run:
-            gate.cut_off()
-        gate.link_up()
-        assert not run.ok and GATE in " ".join(run.verdict), run.tail
-        fleet.migrate()
-    fleet.assert_migrated()
+        _play_until_done(fleet, "migrate.yml", "invalidate")
+        assert set(fleet.modes().values()) == {"timelock"}
+
+        run = fleet.play("status.yml")
+        assert run.ok and len([line for line in run.said() if " migrated " in line]) == 2, run.tail
+        run = fleet.play("repair.yml")
+        assert run.ok, run.tail
+        run = fleet.play("rename_namespace.yml", "--limit", "orders", "-e", "timelock_rename_to=shop")
+        assert run.verdict[0].startswith("orders: renamed, orders -> shop"), run.tail
+
+        _play_until_done(fleet, "reverse.yml", "reverse_restore")
+
+    fleet.assert_as_before()
     assert not (gate.root / "home/ops/.ansible").exists()

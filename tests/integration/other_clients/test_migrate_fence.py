@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import signal
 import tempfile
 from pathlib import Path
@@ -184,6 +185,33 @@ def test_a_run_that_finds_the_service_finished_by_another_one_keeps_on_record_wh
         (fence,) = logins.superuser("SELECT document -> 'fence' FROM atlasdb_timelock.record")
         assert fence == ({"old": logins.old, "new": logins.new},)
         assert not logins.old_may_log_in()
+
+
+def test_the_printed_statements_lead_to_a_rollback_after_the_old_role_was_dropped(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services:
+        logins, (service,) = Logins(services), services.services
+        old, new = logins.old, logins.new
+        logins.fence()
+        services.migrate()
+        service.stop()
+        logins.superuser(f"REASSIGN OWNED BY {old} TO {new}", f"DROP OWNED BY {old}", f"DROP ROLE {old}")
+        logins.superuser(f"ALTER ROLE {new} RESET role")
+        service.start()
+        services.await_more_timestamps()
+        services.set(timelock_quiet_seconds=1)
+
+        run = services.play("reverse.yml")
+        assert not run.ok and old in run.reasons[0], run.tail
+
+        logins.superuser(f"CREATE ROLE {old} PASSWORD '{service.settings.password}'")
+        followed = []
+        while not (run := services.play("reverse.yml")).ok:
+            printed = re.search(r"\b((?:ALTER|GRANT|REASSIGN|REVOKE) .*?)\.( |$)", run.reasons[0])
+            assert printed and printed[1] not in followed, run.tail
+            followed.append(printed[1])
+            logins.superuser(printed[1])
+        services.assert_as_before()
+        assert logins.superuser(f"SELECT FROM pg_roles WHERE rolcreaterole AND rolname IN ('{old}', '{new}')") == []
 
 
 def test_a_promoted_standby_that_the_node_does_not_use_is_refused_whatever_stands_in(lab, tmp_path):
