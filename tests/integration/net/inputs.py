@@ -71,7 +71,7 @@ def _parse_entry(written: str | dict[str, Any]) -> Entry:
     match written:
         case {"run": command, "with": events}:
             return Typed(command, tuple(map(_parse_bound_event, events)))
-        case {"restore": backups}:
+        case {"restore": dict(backups)}:
             return Restore(backups)
         case str() if ".yml" in written:
             return Typed(written)
