@@ -13,7 +13,6 @@ import os
 import platform
 import shlex
 import shutil
-import stat
 import time
 
 from ..findings import NOTE, FindingData
@@ -21,9 +20,7 @@ from ..refusal import Refusal
 from ..serving_state import Serving, ServingSigns, judge_serving
 from ..snapshot import (
     ChangedConfigFile,
-    ConfigFileInfo,
     ConfigFiles,
-    FileWritability,
     HealthCheckResult,
     HoldMarker,
     LastConfigChange,
@@ -37,14 +34,13 @@ from . import staging
 from .commands.launch import predict_stop_consequences
 from .failed_start.kinds import name_cause
 from .failed_start.restarts import estimate_restarts
-from .files import disk, hold, plain_file, switching
-from .files.config_in_use import find_config_path_mismatches
+from .files import disk, hold, switching
 from .files.epoch import read_epoch
-from .files.jars_and_stores import inspect_jars_and_tls_stores
 from .files.names import Beside
+from .installation import inspect_installation
 from .moved_link import check_release_link_not_moved
 from .node import LocalNode
-from .processes.java import list_config_override_options, list_proxy_and_dns_options
+from .processes.java import list_proxy_and_dns_options
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .service import Service
@@ -65,20 +61,13 @@ def look(
     seen = node.probe.look(marker["seen"] if marker else None)
     record = switching.read_record(node.install)
     kept = hold.read_kept(node.install, marker["sha256"]) if marker else None
-    folders = library_paths
-    if not folders and node.service.manager == "sls":
-        folders = [os.path.join(node.service.unit, "service", "lib")]
     process = node.probe.describe(seen)
     health = node.probe.health(seen)
     holders, lost = node.probe.port_holders(seen), node.probe.lost_ports(seen)
     noted = marker or switching.kept_sight(node.install, seen.running)
     before = noted["seen"] if noted else process
-    files: ConfigFiles = {
-        "install": _file(node.install),
-        "runtime": _file(node.runtime) if node.runtime is not None else None,
-    }
-    jars = inspect_jars_and_tls_stores(node, seen, folders, required_files)
-    version = node.service.atlasdb_version or (jars["atlasdb_version"] or {}).get("version") or ""
+    installation = inspect_installation(node, seen, library_paths, required_files)
+    version = node.service.atlasdb_version or (installation["atlasdb_version"] or {}).get("version") or ""
     evidence = weigh_evidence(node, seen, health, log_path, version) if seen.running else Evidence()
     obstacle = evidence.obstacle or _describe_missing_ports(node, seen, process)
     signs = ServingSigns(
@@ -94,11 +83,9 @@ def look(
     )
     last_change = None
     with contextlib.suppress(Refusal):  # A kept file that cannot be read costs only the patch.
-        last_change = _read_last_change(node, record, marker, files)
+        last_change = _read_last_change(node, record, marker, installation["files"])
     return {
-        "files": files,
-        "same_file": _which_file(node, node.install),
-        "same_runtime_file": _which_file(node, node.runtime) if node.runtime is not None else None,
+        **installation,
         "kept_content_b64": base64.b64encode(kept).decode() if kept is not None else None,
         "embedded": _embedded(node),
         "last_change": last_change,
@@ -124,8 +111,6 @@ def look(
         "start_timeout": node.service.start_timeout,
         "coming": seen.state.coming,
         "clock": time.time(),
-        "java_options": list_config_override_options(node.processes, seen.pids),
-        "named_instead": find_config_path_mismatches(node.processes, seen.pids, [beside.path for beside in node.files]),
         "objections": node.probe.objections(seen) + _of_moved_link(node, seen),
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
@@ -134,7 +119,6 @@ def look(
         "answered": evidence.answered,
         "obstacle": obstacle,
         **_course(node, seen, judge_serving(signs), health, log_path, bool(not marker or seen.running or holders)),
-        **jars,
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
@@ -285,42 +269,3 @@ def _read_last_change(
 def _kept(beside: Beside | None, sha256: str | None) -> str | None:
     content = disk.read(beside.kept(sha256)) if beside is not None and sha256 else None
     return base64.b64encode(content).decode() if content is not None else None
-
-
-def _which_file(node: LocalNode, beside: Beside) -> str | None:
-    """An id of a configuration file that is unique across machines: boot, device and inode."""
-    try:
-        status = os.stat(beside.path)
-    except OSError:
-        return None
-    return f"{node.processes.boot_id()}:{status.st_dev}:{status.st_ino}"
-
-
-def _file(beside: Beside) -> ConfigFileInfo:
-    path = beside.path
-    found: ConfigFileInfo = {
-        "path": path, "exists": False, "error": None, "content_b64": None, "sha256": None, "mode": None, "uid": None,
-        "gid": None, "is_symlink": os.path.islink(path), "is_mount": plain_file.is_mount(path),
-        "writable": {"ok": False, "detail": ""},
-    }  # fmt: skip
-    try:
-        content = disk.read(path)
-        status = os.stat(path) if content is not None else None
-    except (Refusal, OSError) as error:
-        if isinstance(error, Refusal) and error.code != "config-missing":
-            found["refusal"] = error.as_data()
-        return {**found, "exists": os.path.lexists(path), "error": getattr(error, "found", str(error))}
-    if content is None or status is None:
-        return {**found, "error": f"{path} does not exist."}
-    why_not = plain_file.why_not_writable(path)
-    writable = FileWritability(ok=False, detail=why_not.found, do=why_not.do or "") if why_not else None
-    return {
-        **found,
-        "exists": True,
-        "content_b64": base64.b64encode(content).decode(),
-        "sha256": disk.sha256(content),
-        "mode": f"{stat.S_IMODE(status.st_mode):04o}",
-        "uid": status.st_uid,
-        "gid": status.st_gid,
-        "writable": writable or {"ok": True, "detail": ""},
-    }

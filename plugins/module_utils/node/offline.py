@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import os
 import signal
 import time
 from collections.abc import Collection, Iterable
@@ -55,7 +53,7 @@ class Restarts:
         self.pids += sorted({process.pid for process in chosen if process.parent not in pids} - set(self.pids))
         new = chosen.intersection(self._node.probe.proved(look)) - self._asked
         self._asked |= new
-        _signal(self._node, new, signal.SIGTERM)
+        self._node.processes.send_signal(new, signal.SIGTERM)
 
     @property
     def found(self) -> str:
@@ -246,15 +244,7 @@ def _end_restarted(look: Look, restarts: Restarts) -> None:
 
 def _send(node: LocalNode, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None, number: signal.Signals) -> None:
     """Send the signal to each live process that is proved to be the service's own."""
-    _signal(node, node.probe.proved(node.probe.look(seen), planned), number)
-
-
-def _signal(node: LocalNode, processes: Iterable[Process], number: signal.Signals) -> None:
-    """Send the signal to the oldest first: a wrapper that sees its child end before that starts another."""
-    for process in sorted(processes, key=lambda process: (process.start, process.pid)):
-        with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
-            if (now := node.processes.get(process.pid)) and now.start == process.start:
-                os.kill(process.pid, number)
+    node.processes.send_signal(node.probe.proved(node.probe.look(seen), planned), number)
 
 
 def still_running(

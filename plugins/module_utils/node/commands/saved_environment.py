@@ -61,7 +61,7 @@ def read_proc_file(pid: int, name: str) -> str:
 def read_live_environment(node: LocalNode, probe: Look) -> ProcessEnvironment | None:
     """Return the variables, limits and umask of the service's main process; None if the service does not run."""
     pid = probe.main
-    if pid is None:
+    if pid is None or node.processes.user(pid) is None:
         return None
     environment = dict(
         entry.split("=", 1) for entry in read_proc_file(pid, "environ").split("\0") if entry.find("=") > 0
@@ -73,7 +73,7 @@ def read_live_environment(node: LocalNode, probe: Look) -> ProcessEnvironment | 
     ]
     umask = re.search(r"^Umask:\s*(\d+)", read_proc_file(pid, "status"), re.MULTILINE)
     user = node.processes.user(pid)
-    if user is None:
+    if user is None:  # It has ended meanwhile, so what was read may be incomplete.
         return None
     own_pid_file = all(_read_owner_uid(path) == user["uid"] for path in probe.state.pid_files)
     return ProcessEnvironment(

@@ -9,10 +9,12 @@ Pids are reused, so a process is identified by its pid, its start (clock ticks a
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
 import re
 import time
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ...refusal import Refusal
@@ -81,6 +83,13 @@ class Processes:
         if not fields or (fields[0] in "ZX" and len(self._threads(pid)) < 2):
             return None
         return Process(pid, parent=int(fields[1]), start=int(fields[19]))
+
+    def send_signal(self, processes: Iterable[Process], number: int) -> None:
+        """Send the signal to the oldest first: a wrapper that sees its child end before that starts another."""
+        for process in sorted(processes, key=lambda process: (process.start, process.pid)):
+            with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
+                if (now := self.get(process.pid)) and now.start == process.start:
+                    os.kill(process.pid, number)
 
     def is_suspended(self, pid: int) -> bool:
         """Whether a signal or a debugger has stopped the process: it lives, and answers nobody."""
