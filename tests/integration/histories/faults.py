@@ -14,9 +14,8 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import Unsettled
-
 from .controller import MACHINE, Killed
+from .product import Unsettled
 from .servers import Cassandra
 from .world import (
     ACCEPTS_FAILOVER,

@@ -16,7 +16,7 @@ import hashlib
 import random
 from unittest import mock
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import service
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import fleet, next_command, service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator, prepare
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks import migration, rollback
@@ -24,10 +24,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failur
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
 
-from .controller import Killed, Run, list_product_modules, replace_in
+from .controller import Killed, Run
 from .playbooks import EndOfRun
+from .product import replacing
 from .world import BLIND, BLOCK
 
+_STEPS = "module_utils/procedures"
 _NAMESPACES = ("orders", "sales", "shop")
 _MOST_TASKS = 400
 """A run that has been sent in a circle is killed after so many tasks."""
@@ -96,12 +98,20 @@ def _list_lies(plan, chance):
     }
 
 
-class HostileRun(Run):
+class UnadvisedRun(Run):
+    """A run whose planner chooses no next command, since nothing judges the words of a hostile history."""
+
+    def play(self, playbook):
+        with mock.patch.object(fleet, "choose_next_command", lambda *_: next_command.NextCommandAdvice()):
+            super().play(playbook)
+
+
+class HostileRun(UnadvisedRun):
     """A run that is sabotaged as the ``seed`` says. It adds each deed to the ``story``."""
 
     def __init__(self, world, variables, before_call, seed, story):
         super().__init__(world, variables, before_call)
-        self._chance, self._story, self._tasks, self.wants_advice = random.Random(seed), story, 0, False
+        self._chance, self._story, self._tasks = random.Random(seed), story, 0
         self._lies, self._disorder = self._chance.choice((0, 0, 0, 1, 2, 4)), self._chance.choice((0, 0, 0, 0.5, 1))
         self._ignores_failures, self._echoes = self._chance.random() < 0.3, self._chance.random() < 0.3
         self._rashness, self._stops, self._permits = self._chance.choice((0, 0, 0.3)), {}, {}
@@ -112,23 +122,29 @@ class HostileRun(Run):
                 own.update(timelock_quiet_seconds=0, timelock_idle_seconds=0)
 
     def play(self, playbook):
-        chance, steps, kept = self._chance, list_product_modules("procedures"), self._chance.choice((0, 0, 0.5))
+        chance, kept = self._chance, self._chance.choice((0, 0, 0.5))
         salt, once, read_sessions = chance.random(), service._once, coordinator.read_store_sessions
 
         def drop_refusals(findings):
             return [one for one in once(findings) if random.Random(f"{salt}{one.code}").random() < kept]
 
+        def overlook_sessions(*given, **_named):
+            return read_sessions(*given[:2], False)
+
         deeds = {
             f"drops {'some' if kept else 'all'} refusals": (1, [
-                (service, "_once", drop_refusals), (ServicePlan, "copy_as_refused", lambda plan, _refusals: plan),
+                mock.patch.object(service, "_once", drop_refusals),
+                mock.patch.object(ServicePlan, "copy_as_refused", lambda plan, _refusals: plan),
             ]),
-            "passes the checks of the steps": (0.8, replace_in(steps, _CHECKS_OF_STEPS, _passing)),
+            "passes the checks of the steps": (
+                0.8, [replacing({check: _passing(check) for check in _CHECKS_OF_STEPS}, _STEPS)]
+            ),
             "overlooks sessions": (0.7, [
-                (coordinator, "read_store_sessions", lambda *given, **_: read_sessions(*given[:2], False)),
-                (prepare, "_require_no_blocking_sessions", lambda *_: None),
+                mock.patch.object(coordinator, "read_store_sessions", overlook_sessions),
+                mock.patch.object(prepare, "_require_no_blocking_sessions", lambda *_: None),
             ]),
             "restores after any failure": (
-                0.3, replace_in(steps, [decision.name_recovery], lambda _: lambda *_: decision.RESTORE)
+                0.3, [replacing({decision.name_recovery: lambda *_: decision.RESTORE}, _STEPS)]
             ),
         }  # fmt: skip
         with contextlib.ExitStack() as stack:
@@ -136,7 +152,7 @@ class HostileRun(Run):
                 if chance.random() < share:
                     self._tell(deed)
                     for replacement in replacements:
-                        stack.enter_context(mock.patch.object(*replacement))
+                        stack.enter_context(replacement)
             super().play(playbook)
 
     def _tell(self, deed):
@@ -161,7 +177,7 @@ class HostileRun(Run):
         common = {key: stop.get(key) for key in ("path", "service_name", "service", "epoch", "run_id", "operator")}
         self._on_node(host, "node_online", {**common, "state": state, "handover": permit, "looked_at": in_place})
 
-    def _on_node(self, name, module, arguments, _task_vars=None):
+    def _on_node(self, name, module, arguments):
         if module in ("node_stage", "node_offline"):
             self._stops[name] = arguments
         return super()._on_node(name, module, arguments)

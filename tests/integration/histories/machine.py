@@ -7,45 +7,43 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import dataclasses
 import errno
-import functools
 import json
 from types import SimpleNamespace
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import (
-    as_service,
-    launch,
-    saved_environment,
+from .product import (
+    LOGGED_ERROR,
+    Beside,
+    Command,
+    FailureCause,
+    LocalNode,
+    Manager,
+    Process,
+    Service,
+    StartDiagnoser,
+    StartDiagnosis,
+    State,
+    disk,
+    estimate_restarts,
+    inspect_installation,
+    node_lock,
+    require_plain,
+    resolve_hosts_as_service,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import cause as failure_cause
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import StartDiagnosis
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import LOGGED_ERROR, FailureCause
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import LocalNode
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Process
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import node_offline, node_online, node_stage
-
 from .screen import check_record
 from .world import CONFIG, PORT, SERVERS, SERVICE, parse
 
 _TIMELOCK = SERVERS[0].removeprefix("https://")
 _OWNERSHIP = disk.Ownership(0o600, 0, 0)
-_SERVICE = Service(SERVICE, "systemd", SERVICE, [], [], "", [PORT], "http://localhost/health", 4, 8, False, {}, "", [])
+_SERVICE = {
+    "manager": "systemd", "unit": SERVICE, "start_command": None, "stop_command": None, "pid_file": None,
+    "health_url": "http://localhost/health", "stop_timeout": 4, "start_timeout": 8, "stop_kill": False,
+}  # fmt: skip
 _ENDED_WELL = SimpleNamespace(status=0)
-_loads = functools.lru_cache(maxsize=256)(json.loads)
 
 
 class PowerCut(BaseException):
     """The host has lost its power in the middle of a module."""
-
-
-class _Beside(Beside):
-    _prefix = Beside(CONFIG)._prefix
 
 
 def _nothing(*_arguments):
@@ -59,64 +57,39 @@ def _none_of(*_arguments):
 class Machine(Manager):
     """The ``host`` on which a module runs now. It stands for that node's manager, probe and table of processes."""
 
-    start, stop = ["start"], ["stop"]
+    start, stop, start_ends = ["start"], ["stop"], True
     doubt = stranger = user = staticmethod(_nothing)
-    port_holders = lost_ports = connected_others = objections = suspended = staticmethod(_none_of)
+    port_holders = lost_ports = connected_others = objections = suspended = removed_code = staticmethod(_none_of)
 
     def __init__(self):
         self.world = self.host = self.permit = self.renames_until_power_cut = None
 
-    def replacements(self):
-        """Return each name by which the node modules reach the operating system, with what stands in for it."""
-        cause = SimpleNamespace(
-            observe_processes=_nothing,
-            ignore_previous_exit=_nothing,
-            logs=SimpleNamespace(mark_current_end=_nothing, marks={}),
-        )
-        cause.diagnose = lambda *_arguments, **_named: StartDiagnosis(self.read_log(), "")
-        jars = {"atlasdb_version": None, "missing_files": [], "unreadable_files": []}
-        of_disk = ("read", "read_json", "write_json", "changed_at", "prepare", "move", "discard")
-        return [
-            (LocalNode, "from_parameters", self.describe_node),
-            *((disk, name, getattr(self, name)) for name in of_disk),
-            (disk.Ownership, "of", lambda _path: _OWNERSHIP),
-            *((module, "require_plain", _nothing) for module in (hold, staging)),
-            *(
-                (module, "check_release_link_not_moved", lambda *_arguments, **_named: None)
-                for module in (info, node_offline, node_online)
-            ),
-            *((module, "locked", self.locked) for module in (node_offline, node_online, node_stage)),
-            *(
-                (saved_environment, name, _nothing)
-                for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_current_user")
-            ),
-            *((launch, name, _nothing) for name in ("build_stop_options", "build_start_options", "start_needs_root")),
-            *((module, "Command", self.run_command) for module in (offline, online)),
-            *((module, "StartDiagnoser", lambda *_: cause) for module in (failure_cause, online)),
-            (offline, "_signal", lambda _node, processes, _signal: list(processes) and self.run_command(self.stop)),
-            (
-                online,
-                "ConfigRewriteDetector",
-                lambda _node: SimpleNamespace(find_rewritten_files=_none_of, record_rewrites=_nothing),
-            ),
-            (online, "is_wanted", _nothing),
-            *(
-                (module, "resolve_hosts_as_service", lambda _node, _look, endpoints: set(endpoints))
-                for module in (online, as_service)
-            ),
-            (info, "_file", self.describe_file),
-            (info, "_which_file", lambda *_: str(self.host.number)),
-            (info, "list_config_override_options", lambda *_: {}),
-            (info, "find_config_path_mismatches", _none_of),
-            (info, "predict_stop_consequences", lambda *_: self.after_stop()),
-            (info, "estimate_restarts", lambda *_: (0, None)),
-            (info, "inspect_jars_and_tls_stores", lambda *_: jars),
-        ]
+    def list_stand_ins(self):
+        """Return what stands in for each name by which the node modules reach the operating system."""
+        return {
+            # The service manager, the processes and their logs.
+            LocalNode.from_parameters: self.describe_node,
+            Command: self.run_command,
+            StartDiagnoser: self.watch_start,
+            estimate_restarts: lambda *_: (0, None),
+            resolve_hosts_as_service: lambda _node, _look, endpoints: set(endpoints),
+            # The files.
+            disk.read: self.read,
+            disk.write_json: self.write_json,
+            disk.changed_at: self.changed_at,
+            disk.prepare: self.prepare,
+            disk.move: self.move,
+            disk.discard: self.discard,
+            disk.Ownership.of: lambda _path: _OWNERSHIP,
+            require_plain: _nothing,
+            node_lock: self.locked,
+            inspect_installation: self.describe_installation,
+        }
 
     def describe_node(self, parameters):
         """Return the node of a module's ``parameters``. Its process listens on PORT, whichever ports they name."""
-        service = dataclasses.replace(_SERVICE, ports=parameters["service"]["ports"])
-        return LocalNode(_Beside(CONFIG), None, service, self, self, self, {})
+        service = Service.from_options(SERVICE, {**_SERVICE, "ports": parameters["service"]["ports"]})
+        return LocalNode(Beside(CONFIG), None, service, self, self, self, {})
 
     # The disk.
 
@@ -135,10 +108,6 @@ class Machine(Manager):
         file = self.host.files.get(path)
         return file and file[0]
 
-    def read_json(self, path, _keys):
-        file = self.host.files.get(path)
-        return file and dict(_loads(file[0]))
-
     def write_json(self, path, value):
         disk.write(path, json.dumps(value).encode(), _OWNERSHIP)
 
@@ -152,7 +121,7 @@ class Machine(Manager):
 
     def move(self, source, target):
         self.world.write(self.host, target, self.host.files.pop(source)[0])
-        if target == _Beside(CONFIG).staged:
+        if target == Beside(CONFIG).staged:
             self.world.chart[parse(self.read(target)).namespace] = self.read(target)
         self.host.has_foreign_file &= target != CONFIG
         if self.renames_until_power_cut:
@@ -163,17 +132,22 @@ class Machine(Manager):
     def discard(self, path):
         return self.host.files.pop(path, None) is not None
 
-    def describe_file(self, _beside):
+    def describe_installation(self, *_question):
         content, is_full = self.host.content, self.host.has_full_disk
-        return {
+        install = {
             "path": CONFIG, "exists": True, "error": None, "content_b64": base64.b64encode(content).decode(),
             "sha256": disk.sha256(content), "is_symlink": False, "is_mount": False,
             "writable": {"ok": not is_full, "detail": "The disk is full." * is_full, "do": disk.FREE_SPACE},
         }  # fmt: skip
+        return {
+            "files": {"install": install, "runtime": None},
+            "same_file": str(self.host.number), "same_runtime_file": None, "java_options": [], "named_instead": [],
+            "atlasdb_version": None, "missing_files": [], "unreadable_files": [],
+        }  # fmt: skip
 
     # The manager.
 
-    def run_command(self, command, *_how):
+    def run_command(self, command, _folder, _keep_words, launch):
         if command == self.start:
             self.host.is_confirmed_down = False
             if self.permit and disk.sha256(self.host.content) not in self.permit["files"].values():
@@ -182,10 +156,13 @@ class Machine(Manager):
             self.world.start_for_run(self.host)
         else:
             self.world.stop_for_run(self.host)
-        launched = launch.LaunchOptions()
-        return SimpleNamespace(poll=lambda _: _ENDED_WELL, kill=_nothing, leave=_nothing, printed=str, launch=launched)
+        return SimpleNamespace(poll=lambda _: _ENDED_WELL, kill=_nothing, leave=_nothing, printed=str, launch=launch)
 
     # The processes.
+
+    def send_signal(self, processes, _number):
+        if list(processes):
+            self.world.stop_for_run(self.host)
 
     def boot_id(self):
         return "boot"
@@ -224,8 +201,12 @@ class Machine(Manager):
     def is_older(self, look, moment):
         return look.running and look.client.started < moment
 
-    def read_log(self):
-        return FailureCause(LOGGED_ERROR, self.host.log) if self.host.log else None
+    def watch_start(self, *_where):
+        def diagnose(*_arguments, **_named):
+            return StartDiagnosis(FailureCause(LOGGED_ERROR, self.host.log) if self.host.log else None, "")
+
+        logs = SimpleNamespace(mark_current_end=_nothing, marks={})
+        return SimpleNamespace(observe_processes=_nothing, ignore_previous_exit=_nothing, logs=logs, diagnose=diagnose)
 
     def health(self, look, **_login):
         serves = self.world.serves(self.host)

@@ -126,6 +126,12 @@ class _Pending(NamedTuple):
     failed: list
 
 
+class _HostVars(dict):
+    """The variables of each host, with Ansible's method that returns them unrendered."""
+
+    raw_get = dict.__getitem__
+
+
 class EndOfRun(Exception):
     """A failure has ended the playbook for all hosts."""
 
@@ -136,9 +142,8 @@ class Interpreter:
     def __init__(self, inventory, groups):
         self.nodes, self.failed, self.pending, self.playbook = list(inventory), set(), [], None
         others = {name: {"group_names": [group]} for group, names in groups.items() for name in names}
-        self.hostvars = {
-            name: {**own, "inventory_hostname": name} for name, own in {**inventory, **others, "localhost": {}}.items()
-        }
+        hosts = {**inventory, **others, "localhost": {}}
+        self.hostvars = _HostVars({name: {**own, "inventory_hostname": name} for name, own in hosts.items()})
         self._of_roles = _variables_of_roles()
         common = {**GLOBALS, "groups": {"atlasdb_services": self.nodes, **groups}, "ansible_check_mode": False}
         self._constants = {

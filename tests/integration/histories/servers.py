@@ -8,18 +8,25 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils import bound
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import require_guard
-from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import PUNCH_TABLE
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, lock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import row
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchTimeAndTimestamp
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
-
 from support.databases.fake_cassandra import REPLICAS, FakeCassandra
 
+from .product import (
+    PUNCH_TABLE,
+    CassandraConnection,
+    CassandraStore,
+    HandoverRecord,
+    PunchTimeAndTimestamp,
+    Refusal,
+    bound,
+    bound_rules,
+    create_timelock_client,
+    interface,
+    lock,
+    open_store,
+    read_pgbouncer_connections,
+    require_guard,
+    row,
+)
 from .world import CLOSED, INVALIDATED, NEW_LOGIN, OLD_LOGIN, OPEN, POOLED, POOLER, POSTGRES_SERVER
 
 _PORT_OF_POOLER = 40_000
@@ -29,6 +36,30 @@ _IDENTITY = {
     "type": "postgres", "system_identifier": "7", "database": "orders", "database_oid": 1,
     "schema": "public", "table": "_timestamp", "position": 1,
 }  # fmt: skip
+
+
+def list_stand_ins_for_servers(get_world):
+    """Return what stands in for each name by which the product connects to a store or to TimeLock."""
+
+    def open_simulated_store(kvs):
+        stores = {"postgres": lambda _kvs: Store(get_world()), "cassandra": _StoreOnCassandra}
+        return stores.get(kvs["type"], open_store)(kvs)  # The product refuses any other type.
+
+    def connect_to_cassandra(kvs, every_datacentre=False):
+        """Only the trial of the service's own login needs every datacentre."""
+        cassandra = Cassandra.of(get_world())
+        return cassandra.as_the_service(kvs) if every_datacentre else cassandra
+
+    return {
+        open_store: open_simulated_store,
+        CassandraConnection: connect_to_cassandra,
+        read_pgbouncer_connections: _deny_console,
+        create_timelock_client: lambda options: TimeLock(get_world(), options["servers"]),
+    }
+
+
+def _deny_console(*_arguments, **_named):
+    raise Refusal("kvs-denied", "The login is not among the pooler's stats_users.")
 
 
 class Store(interface.Store):
@@ -156,6 +187,12 @@ class Store(interface.Store):
             bound_rules.require_openable(self.read())
         before, self._world.old_login_works = self._world.old_login_works, enabled
         return interface.LoginChange(before, enabled, [])
+
+
+class _StoreOnCassandra(CassandraStore):
+    def other_ports(self, used):
+        """No server of Thrift is simulated."""
+        return []
 
 
 class Cassandra(FakeCassandra):

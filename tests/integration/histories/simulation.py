@@ -16,7 +16,7 @@ from . import faults
 from .controller import Killed, Run
 from .faults import FAULTS
 from .history import Command, Event
-from .hostile import HostileRun
+from .hostile import HostileRun, UnadvisedRun
 from .screen import Screen, check_words
 from .world import (
     ACCEPTS_FAILOVER,
@@ -273,8 +273,7 @@ class Simulation:
         variables["ansible_check_mode"] = "--check" in text.split()
         if sabotage:
             return self._run_sabotaged(HostileRun(world, variables, before_call, sabotage, self.story), playbook)
-        run = Run(world, variables, before_call)
-        run.wants_advice = self.wants_advice
+        run = (Run if self.wants_advice else UnadvisedRun)(world, variables, before_call)
         try:
             run.play(playbook)
             screen = Screen.of(run, playbook)._replace(repeated=_REPEATED.findall(text))
@@ -394,7 +393,7 @@ class Simulation:
             if (printed[0] + len(self._list_down()), -_count_confirmations([command])) <= printed:
                 continue
             copy = pickle.loads(before)
-            serving, copy.wants_advice = copy._count_serving(), False
+            serving = copy._count_serving()
             try:
                 copy.type(command)
                 if (

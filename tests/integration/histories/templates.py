@@ -12,8 +12,9 @@ from types import SimpleNamespace
 
 import jinja2
 from ansible.plugins.filter import core, mathstuff
-from ansible_collections.atlasdb.timelock.plugins.filter.options import typed
 from jinja2 import compiler, nodes
+
+from .product import import_plugins
 
 OMIT = object()
 
@@ -28,6 +29,13 @@ ENVIRONMENT.filters.update(
     flatten=core.flatten, regex_replace=core.regex_replace, zip=zip, difference=mathstuff.difference,
     intersect=lambda one, other: [item for item in one if item in other],
 )  # fmt: skip
+ENVIRONMENT.filters.update(
+    (f"atlasdb.timelock.{name}", function)
+    for plugin in import_plugins("filter").values()
+    for name, function in plugin.FilterModule().filters().items()
+)
+# The estimates are made from the reports of earlier runs, and a simulated run leaves none.
+ENVIRONMENT.filters["atlasdb.timelock.expected_times"] = lambda *_: {"outage_seconds": {}, "lines": []}
 ENVIRONMENT.tests.update(
     truthy=bool, falsy=lambda value: not value, failed=lambda result: bool(result.get("failed")),
     succeeded=lambda result: not result.get("failed"), skipped=lambda result: bool(result.get("skipped")),
@@ -79,7 +87,7 @@ _NAMES = {
     "environment": ENVIRONMENT, "context": ENVIRONMENT.from_string("").new_context(), "item": _item,
     "filters": ENVIRONMENT.filters, "tests": ENVIRONMENT.tests, "str_join": jinja2.runtime.str_join,
     "call": lambda function, *arguments, **named: function(*arguments, **named),
-    "typed": typed, "Context": SimpleNamespace,
+    "typed": ENVIRONMENT.filters[_TYPED], "Context": SimpleNamespace,
 }  # fmt: skip
 
 
