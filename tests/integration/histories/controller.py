@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import pickle
 import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
@@ -28,7 +29,11 @@ from .product import (
     holder_of_worker,
     interface,
     journal,
+    read_config,
     replacing,
+    to_embedded,
+    to_namespace,
+    to_timelock,
 )
 from .servers import list_sockets, list_stand_ins_for_servers
 from .templates import DRAWN
@@ -94,6 +99,19 @@ def _spell_command(command):
     return build_playbook_command(command) if context.CLIARGS.get("inventory") else format_command(command)
 
 
+def _remembering(function):
+    results = {}
+
+    @functools.wraps(function)
+    def remembered(*arguments, **named):
+        key = pickle.dumps((arguments, named))
+        if key not in results:
+            results[key] = function(*arguments, **named)
+        return results[key]
+
+    return remembered
+
+
 def simulating():
     """Within this block, the product reaches the world of the current Run in place of the real one."""
     clock = {time: CLOCK, ThreadPoolExecutor: lambda _size: contextlib.nullcontext(SimpleNamespace(map=map))}
@@ -104,7 +122,9 @@ def simulating():
         find_ansible_environment: lambda _folders: [],
     }
     servers = list_stand_ins_for_servers(lambda: MACHINE.world)
-    return replacing(servers | MACHINE.list_stand_ins() | clock | controller | STAND_INS_FOR_ANSIBLE)
+    # A search has only some hundred different configurations.
+    parsers = {one: _remembering(one) for one in (read_config, to_timelock, to_embedded, to_namespace)}
+    return replacing(servers | MACHINE.list_stand_ins() | clock | controller | parsers | STAND_INS_FOR_ANSIBLE)
 
 
 def _is_from_gate(error):

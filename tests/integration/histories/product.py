@@ -75,6 +75,13 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.task_call
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.call_environment import find_ansible_environment
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import build_playbook_command
 
+# isort: split
+# Pure functions whose results are kept.
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.renaming import to_namespace
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reversal import to_embedded
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
+
 _FOLDER = Path(plugins.__path__[0])
 
 

@@ -28,6 +28,7 @@ INTERFACES = {
     },
     "clock": {"time", "ThreadPoolExecutor"},
     "controller": {"holder_of_worker", "holder_gone", "build_playbook_command", "find_ansible_environment"},
+    "kept results": {"read_config", "to_timelock", "to_embedded", "to_namespace"},
     "Ansible": {"AnsibleModule", "ArgumentSpecValidator"},
 }  # fmt: skip
 KNOW_THE_PRODUCT = {
