@@ -58,8 +58,6 @@ SCREENS = {
 }
 """The history at whose end each screen stands."""
 
-_read_journal = journal.read
-
 
 def _journal_of(run):
     return f"{_REPORTS}/{run.hostvars[run.nodes[0]]['timelock_run_id']}.jsonl"
@@ -83,12 +81,8 @@ def _as_on_a_controller():
         stack.enter_context(contextlib.chdir(stack.enter_context(tempfile.TemporaryDirectory())))
         for holder, name, replacement in (
             (Run, "_journalled", with_journal),
-            (journal, "read", _read_journal),
-            (journalled, "time", CLOCK),
             (journalled, "save_journal_line_for_exit", lambda *_: None),
             (context, "CLIARGS", {"inventory": ["inventory.yml"]}),
-            (fleet, "build_playbook_command", command_line.build_playbook_command),
-            (fleet, "format_command_hint", command_line.format_command_hint),
         ):
             stack.enter_context(mock.patch.object(holder, name, replacement))
         yield

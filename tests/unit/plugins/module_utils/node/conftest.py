@@ -4,18 +4,19 @@
 
 """A host on which no signal is sent, and no wait takes time."""
 
+import os
 from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import port_check
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import port_check, procfs
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import OWN, Host
 
 
 @pytest.fixture
 def host(tmp_path, monkeypatch):
     made = Host(tmp_path)
-    monkeypatch.setattr(offline, "os", SimpleNamespace(kill=lambda *sent: made.signals.append(sent)))
+    monkeypatch.setattr(procfs, "os", SimpleNamespace(**vars(os) | {"kill": lambda *sent: made.signals.append(sent)}))
     monkeypatch.setattr(offline, "_KILLED_SECONDS", 0)
     monkeypatch.setattr(offline, "_PORT_SECONDS", 0)
     monkeypatch.setattr(online, "_patience", lambda _node: 0)
