@@ -9,15 +9,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from . import sentences
 from .findings import REFUSAL, REPEATABLE, Finding
 from .playbook_command import Variable, format_words
 from .printable import printable
 
 _AWAIT_HOLDER = "Check whether ansible-playbook still runs on that run's machine. If it does, wait for it to end."
 
-_TAKE_AGAIN = "Nothing needs fixing: type the printed command, which repeats the check."
-
 TAKE_OVER_OPTION = "timelock_take_over_run"
+
+SECOND_SERVICE_IS_LIVE = "A second timestamp service is live"
+"""An id like those of sentences.py. It is here for the gate, which imports no other words."""
 
 
 def _advise_take_over(run_id: str) -> str:
@@ -420,7 +422,7 @@ class Refusal(Finding, Exception):
 class Unproved(Refusal):
     """A check has proved nothing, or is outdated, and only has to be repeated. It has found no fault and no client."""
 
-    def __init__(self, found: str, code: str = "proof-missing", do: str = _TAKE_AGAIN):
+    def __init__(self, found: str, code: str = "proof-missing", do: str = sentences.REPEAT_CHECK):
         super().__init__(code, found, do, REPEATABLE)
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from .. import sentences
 from ..refusal import Refusal
 from ..sizes import CONFIG_LIMIT
 from .blocks import Block, find_install, find_runtime
@@ -80,8 +81,7 @@ def _login(install_text: str, root: str | None) -> str | None:
 def refuse_new_login(username: str) -> Refusal:
     """Return the refusal for a file that would keep the fence's login after a rollback."""
     found = f"The fence's login {username} cannot be replaced: no kept file has the old login with a plain password."
-    do = "Write the old login and its password into the node's configuration file. Do not restart any node."
-    return Refusal("config-invalid", found, do)
+    return Refusal("config-invalid", found, sentences.WRITE_OLD_LOGIN)
 
 
 def _former_files(install_text, runtime_text, former, about: dict) -> tuple | None:

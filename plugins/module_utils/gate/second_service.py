@@ -25,7 +25,7 @@ from collections.abc import Collection
 
 from ..proofs import SESSIONS, Stamp
 from ..readings import NOT_READ, Observations, Readings, StoreReading
-from ..refusal import CODES, Refusal
+from ..refusal import CODES, SECOND_SERVICE_IS_LIVE, Refusal
 from ..sources import EMBEDDED, UNKNOWN, Sources
 from .proof_rules import Proofs, check_sessions_current
 from .starts import list_nodes_that_may_run
@@ -253,8 +253,8 @@ def _refuse_connected_client(sources: Sources, store: StoreReading, seen: Observ
         return Refusal(SECOND_SERVICE_CODE, found, do, UNKNOWN_CLIENT)
 
     # It may also be one that a pooler, which was not checked, keeps for nobody.
-    verb = "may be" if seen.sessions.gaps else "is"
-    return Refusal(SECOND_SERVICE_CODE, f"A second timestamp service {verb} live: the {evidence}", None, UNKNOWN_CLIENT)
+    claim = "A second timestamp service may be live" if seen.sessions.gaps else SECOND_SERVICE_IS_LIVE
+    return Refusal(SECOND_SERVICE_CODE, f"{claim}: the {evidence}", None, UNKNOWN_CLIENT)
 
 
 def check_second_service(sources: Sources, store: StoreReading, seen: Observations, now: Stamp) -> Refusal | None:

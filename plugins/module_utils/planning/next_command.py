@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Callable, NamedTuple
 
+from .. import sentences
 from ..bound import ACTIVE, LEAP
 from ..findings import Finding
 from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
@@ -296,7 +297,7 @@ def _list_what_to_fix(
     if is_accepted_in_vain and other.serving >= 1:
         # The command would leave the service down, and so must not look better than the other one.
         found = f"Too few nodes of {service.name} can start to elect a leader."
-        return [Refusal(UNHEALTHY_CODE, found, "Repair the other nodes, so that they can start.").result()]
+        return [Refusal(UNHEALTHY_CODE, found, sentences.REPAIR_OTHERS).result()]
     return outlook.refusals
 
 

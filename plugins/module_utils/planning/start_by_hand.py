@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from .. import sentences
 from ..gate.restores import OLDER_STORE_CODE, check_store_not_restored, find_sign_of_restore
 from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT, check_fenced_service
 from ..gate.starts import ELSEWHERE, OLDER_STORE, check_source_in_use, find_outside_election
@@ -24,9 +25,7 @@ from .facts import ServiceFacts
 ASK_STATUS = "Start a node only when the status says so."
 """The sentence for advice after which a start may be safe, while the gate cannot say so yet."""
 
-_CONFIRM_DEAD_HOST = "If that node's host is dead, check the status again with its name in timelock_confirmed_down."
 _KEEP_ONE_ELECTION = "See 'Several elections' in the manual."
-_RULE_OUT_CLIENT = "First make sure that none of them is an AtlasDB client, and stop any that is."
 _AWAIT_PUNCH = (
     "Check the status again in two minutes. If the database has every commit of the former one, as after a move, give"
     " that reason in timelock_accept_identity."
@@ -46,7 +45,7 @@ def check_start_by_hand(service: ServiceFacts, names: Sequence[str]) -> Refusal 
             refusal = check_source_in_use(sources, store, readings, source)
         if refusal and refusal.concerns == ELSEWHERE:
             # The gate's own advice is for a run that has failed.
-            return Refusal(refusal.code, refusal.found, _CONFIRM_DEAD_HOST, ELSEWHERE)
+            return Refusal(refusal.code, refusal.found, sentences.CONFIRM_DEAD_HOST, ELSEWHERE)
         if refusal:
             return refusal
     return None
@@ -85,7 +84,7 @@ def _check_embedded_start(service: ServiceFacts, sources: Sources, readings: Rea
 def _refuse_beside_other_sessions(service: ServiceFacts) -> Refusal:
     """Word the gate's refusal for a service that no run has stopped. Its sessions may be a pooler's idle ones."""
     found = f"Others have sessions at the store, and may have a block of its timestamps: {describe_others(service)}."
-    return Refusal(SECOND_SERVICE_CODE, found, _RULE_OUT_CLIENT, UNKNOWN_CLIENT)
+    return Refusal(SECOND_SERVICE_CODE, found, sentences.RULE_OUT_CLIENT, UNKNOWN_CLIENT)
 
 
 def _check_node_started_after_restore(service: ServiceFacts) -> Refusal | None:

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from .. import sentences
+
 _MAX_CANARY_STARTS = 2
 """The number of canary starts that may fail in different ways before the remaining nodes start together.
 
@@ -51,7 +53,7 @@ def decide_nodes_to_start(nodes: Mapping[str, NodeStartFacts], canary_first: boo
     elif len(sound) < min(quorum, len(nodes)):
         reason = f"Only {', '.join(sound)} could serve, but a leader election needs {quorum} nodes."
     elif awaits_canary and len(set(symptoms)) < len(symptoms):
-        reason = "Two nodes have failed in the same way, so this one was not started."
+        reason = sentences.FAILED_ALIKE
     elif awaits_canary and len(symptoms) < _MAX_CANARY_STARTS:
         now = sound[:1]
         reason = f"No node serves with the new configuration yet, and {''.join(now)} starts first to test it."

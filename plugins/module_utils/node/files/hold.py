@@ -15,6 +15,7 @@ import json
 import shlex
 import time
 
+from ... import sentences
 from ...refusal import Refusal, Unproved
 from ...snapshot import HoldMarker, ProcessSnapshot
 from . import disk
@@ -23,22 +24,18 @@ from .names import HOLD_FIRST_LINE, Beside, is_hold
 from .plain_file import require_plain
 
 _RESTORE = "Restore the kept file from a backup, under the same name. Do not start the node by hand."
-GIVE_BACK = (
-    "Pause whatever wrote the file, usually configuration management. Then copy the kept file over it, but do not"
-    " start the node: see 'Nodes stay held' in the manual."
-)
 _KEYS = (
     "service", "epoch", "run_id", "since", "operator", "kept", "sha256", "hold_sha256", "mode", "uid", "gid", "seen",
     "was_running", "playbook",
 )  # fmt: skip
-_CHECKLIST = """\
-#   1. No run is alive: no controller runs ansible-playbook for it, and ps shows no AnsiballZ process on any node.
-#   2. You can log in to every node of the service, and the inventory lists them all.
-#   3. Every node is stopped, and no other AtlasDB client or run is connected to the service's database.
-#   4. No node has a block timelock or timelockRuntime in its configuration files, or in the kept file that it names.
-#   5. The service has one node, or the leader block of every node lists all nodes, and that node as localServer.
-#   6. The database was not restored, replaced or failed over since the run began.
-#   7. The store is active. Check that last, with the service's schema, table prefix or keyspace:
+_CHECKLIST = f"""\
+#   1. {sentences.NO_RUN_IS_ALIVE}
+#   2. {sentences.ALL_NODES_ARE_KNOWN}
+#   3. {sentences.NO_CLIENT_RUNS}
+#   4. {sentences.NO_FILE_IS_FOR_TIMELOCK}
+#   5. {sentences.ONE_ELECTION_COVERS_ALL}
+#   6. {sentences.STORE_IS_THE_SAME}
+#   7. {sentences.STORE_IS_ACTIVE}
 #      PostgreSQL returns one number for: SELECT last_allocated FROM _timestamp;
 #      Cassandra returns 16 hex digits in the row whose column1 is 0x7473 for:
 #        CONSISTENCY QUORUM; SELECT column1, value FROM "_timestamp";"""
@@ -108,7 +105,8 @@ def is_original(beside: Beside, marker: HoldMarker) -> bool:
 
 
 def refuse_rewritten(beside: Beside) -> Refusal:
-    return Refusal("hold-impossible", f"{beside.path} has been rewritten while the node was held.", GIVE_BACK)
+    found = f"{beside.path} has been rewritten while the node was held."
+    return Refusal("hold-impossible", found, sentences.RESTORE_KEPT_FILE)
 
 
 def refuse_missing_marker(beside: Beside) -> Refusal:
@@ -120,8 +118,8 @@ def require_intact(beside: Beside, marker: HoldMarker | None) -> HoldMarker:
     """The marker. Raises Refusal proof-missing if the node is not held, hold-impossible if its hold was
     overwritten."""
     if marker is None:
-        do = "Make sure that nobody releases the node by hand during a run, and type the printed command."
-        raise Unproved(f"The node is not held: its marker file {beside.marker} is missing.", do=do)
+        found = f"The node is not held: its marker file {beside.marker} is missing."
+        raise Unproved(found, do=sentences.REPEAT_WITHOUT_RELEASE)
     if not is_intact(beside, marker):
         raise refuse_rewritten(beside)
     return marker

@@ -9,6 +9,7 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 
 from __future__ import annotations
 
+from ... import sentences
 from ...bound import ACTIVE
 from ...findings import CLOSED_STORE, build_note
 from ...node.files.switching import SWITCHED
@@ -30,7 +31,7 @@ _OPENED_NOTE = (
 )
 _REMOVE_BACKUP_ADVICE = (
     "The store was restored without its handover record, or the service was rolled back by hand. It can keep running "
-    "embedded. To migrate it, first open the store: see 'Repair the bound by hand' in the manual."
+    f"embedded. {sentences.OPEN_STORE_BY_HAND}"
 )
 
 

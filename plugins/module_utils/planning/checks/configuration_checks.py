@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ... import sentences
 from ...findings import PROOF_BASIS, Finding, build_note, build_unchecked_note
 from ...gate.missing_nodes import count_nodes
 from ...refusal import Refusal
@@ -54,12 +55,12 @@ def _advise_on_difference(service: ServiceFacts, action_plan: ActionPlan, key: s
     """
     if key in _KEYS_OF_A_NAMESPACE and _has_node_missed_rename(service, action_plan):
         recorded = service.record.document.get("namespace")
-        return f"Leave the nodes with the namespace {recorded} as they are: the last run has given it to the service."
+        return sentences.KEEP_NAMESPACE.format(namespace=recorded)
     # A rollback enables the old login again, and may have asked for it to be written into a file.
     if key == "service_user" and not service.request.procedure.reactivates_bound:
         for node in service.readable_nodes:
             if node.own_mode == TIMELOCK and is_locked_out(service.store, node.config["login"]):
-                return f"Give {node.name} the login that the others have: the fence has disabled its own."
+                return sentences.COPY_LOGIN_TO.format(node=node.name)
     return _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
 
 
@@ -257,11 +258,8 @@ def _refuse_pre_rename_namespace(service: ServiceFacts) -> list[Refusal]:
     refusals = []
     if names:
         found = f"{', '.join(names)} has the old namespace {left} again. The service's namespace was renamed to {now}."
-        do = (
-            f"Stop it now: the namespace {left} issues old timestamps. Find what restored its old file, and give the "
-            "node the file with the namespace"
-        )
-        refusals.append(Refusal("config-drifted", found, _choose_namespace_advice(f"{do} {now}.", reverted, record)))
+        do = sentences.LEAVE_OLD_NAMESPACE.format(old=left, namespace=now)
+        refusals.append(Refusal("config-drifted", found, _choose_namespace_advice(do, reverted, record)))
     for node in held:
         found = (
             f"{node.name} is held and stopped, and its kept file has the old namespace {left}. The service's "
@@ -287,11 +285,7 @@ def _refuse_unknown_namespace(
     if not now or not others:
         return []
     found = ", ".join(f"{node.name} uses the namespace {node.namespace}" for node in others)
-    do = (
-        "Stop it now: that namespace may issue old timestamps. Find what changed its file, and give the node the file "
-        f"with the namespace {now}."
-    )
-    do = _choose_namespace_advice(do, others, record)
+    do = _choose_namespace_advice(sentences.LEAVE_OTHER_NAMESPACE.format(namespace=now), others, record)
     return [Refusal("config-other-timelock", f"{found}, but the service's recorded namespace is {now}.", do)]
 
 
@@ -306,6 +300,6 @@ def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: StoredRunHi
 
 
 _FIND_NAMESPACE_ADVICE = (
-    "Stop it now, and change no file yet. A run that the store has no record of may have renamed the service. "
-    "Find the current namespace in the reports of the last runs, and give the node a file with that namespace."
+    f"{sentences.STOP_NOW}, and change no file yet. A run that the store has no record of may have renamed the service."
+    " Find the current namespace in the reports of the last runs, and give the node a file with that namespace."
 )

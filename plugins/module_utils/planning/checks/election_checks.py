@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
+from ... import sentences
 from ...findings import ELECTION, PROOF_BASIS, build_note, build_unchecked_note
 from ...gate.election import choose_one_election, judge_election, list_voters_with_hidden_quorum
 from ...gate.second_service import SECOND_SERVICE_CODE
@@ -21,36 +22,24 @@ from ..nodes import EMBEDDED_MODES, HELD, Node
 from ..service_state import ServiceState
 from ..timestamp_sources import find_sources_of_removed_nodes
 from .manual_migration import CONFIRM_ADVICE
-from .rejoining import SEE_LEADER_BLOCKS
 
 ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
-_SEE_MANUAL = "see 'Several elections' in the manual."
 _STOP_ADVICE = (
     "Stop all nodes but one now, and keep them down and out of the service's group until the service is on TimeLock:"
-    f" {_SEE_MANUAL}"
-)
-_KEEP_ONE_ADVICE = (
-    "Keep one node. Stop the others for good, take them out of the service's group, and name them in"
-    f" timelock_confirmed_down: {_SEE_MANUAL}"
+    f" {sentences.SEE_ELECTIONS}"
 )
 _REPLACED_POD_ADVICE = (
     "An old pod runs beside the pod that replaces it. Wait until the old pod has ended. While the service is embedded, "
-    f"delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage, {_SEE_MANUAL}"
-)
-_SHRINK_ADVICE = (
-    "Bring the other nodes back, and put them into the service's group. If they are gone for good, give the rest an"
-    f" election of their own: for the steps, {SEE_LEADER_BLOCKS}."
+    "delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage,"
+    f" {sentences.SEE_ELECTIONS}"
 )
 _DEPLOY_MISSING_ADVICE = "Deploy the missing replicas or workloads again, with the same leader block."
-_STAYS_HELD_ADVICE = (
-    "Do not start a node that stays held, or release its hold. Stop it if it runs, take it out of the service's group,"
-    f" and name it in timelock_confirmed_down: {_SEE_MANUAL}"
-)
 
 
 def refuse_start_outside_election(name: str, reason: str) -> Refusal:
     """Return why the node ``name`` stays held while other nodes start on embedded timestamps."""
-    return Refusal(ROLLBACK_CODE, f"{reason} So {name} must stay held.", _STAYS_HELD_ADVICE)
+    found = f"{reason} {sentences.MUST_STAY_HELD.format(node=name)}"
+    return Refusal(ROLLBACK_CODE, found, sentences.RETIRE_HELD_NODE)
 
 
 def find_split_election(service: ServiceFacts) -> list[Refusal]:
@@ -68,10 +57,7 @@ def _advise_stop(nodes: Sequence[Node]) -> str:
     surplus = list_surplus([node.voter for node in running_first])
     if not surplus:
         return _STOP_ADVICE
-    return (
-        f"Stop {', '.join(surplus)} now, and keep it down and out of the service's group until the service is on"
-        f" TimeLock: {_SEE_MANUAL}"
-    )
+    return sentences.KEEP_OUT_UNTIL_MIGRATED.format(nodes=", ".join(surplus))
 
 
 def list_voters_of_restore(service: ServiceFacts) -> list[Voter]:
@@ -163,16 +149,12 @@ def _get_leaders(voter: Voter) -> frozenset[str]:
 def _advise_on_surplus(voters: Sequence[Voter]) -> str:
     """Return which of the ``voters`` must leave before a rollback."""
     surplus = list_surplus(voters)
-    return advise_on_leaving(surplus) if surplus else _KEEP_ONE_ADVICE
+    return advise_on_leaving(surplus) if surplus else sentences.KEEP_ONE_NODE
 
 
 def advise_on_leaving(names: Sequence[str]) -> str:
     """Return how these nodes leave the service."""
-    them = "them" if len(names) > 1 else "it"
-    return (
-        f"Shut {', '.join(names)} down for good, take {them} out of the service's group, and name {them} in"
-        " timelock_confirmed_down."
-    )
+    return sentences.RETIRE.format(nodes=", ".join(names), them="them" if len(names) > 1 else "it")
 
 
 def _is_at_its_local_server(voter: Voter) -> bool:
@@ -199,7 +181,8 @@ def check_nodes_can_elect(service: ServiceFacts, _action_plan: ActionPlan) -> li
         return []
     found = f"An election of {service.name} needs {service.quorum} nodes, and only {votes} can take part."
     has_workload = any(node.workload for node in service.nodes)
-    return [Refusal("inventory-node-missing", found, _DEPLOY_MISSING_ADVICE if has_workload else _SHRINK_ADVICE)]
+    do = _DEPLOY_MISSING_ADVICE if has_workload else sentences.SHRINK_ELECTION
+    return [Refusal("inventory-node-missing", found, do)]
 
 
 def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -216,14 +199,14 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     starts_none = all(name in left_out for name in action_plan.stop)
     if service.is_restored_by(action_plan):
         if starts_none:
-            return [Refusal(ROLLBACK_CODE, reason, scale or _STAYS_HELD_ADVICE)]
+            return [Refusal(ROLLBACK_CODE, reason, scale or sentences.RETIRE_HELD_NODE)]
         return [build_note(f"{why.found} {why.do.rstrip('.')}") for why in left_out.values()]
     has_workload = any(node.workload for node in nodes)
     if request.rehearsal or (starts_none and has_workload and not service.record.has_unfinished_run):
         code = _WORKLOAD_CODE if has_workload else SECOND_SERVICE_CODE
         return [Refusal(code, reason, scale or _advise_stop(nodes), ELECTION)]
     held = f" If the migration fails, {', '.join(left_out)} will stay held." if left_out else ""
-    damage = f"timestamps may have gone back already: {_SEE_MANUAL.rstrip('.')}"
+    damage = f"timestamps may have gone back already: {sentences.SEE_ELECTIONS.rstrip('.')}"
     return [build_note(f"{reason}{held} This alone does not stop a run, but {damage}", PROOF_BASIS)]
 
 
@@ -242,7 +225,7 @@ def advise_scaling(nodes: Sequence[Node]) -> str | None:
                 )
             return f"Scale {node.name} to {size}, also in its chart, and keep any autoscaler from raising that."
     if len(nodes) > 1 and all(node.workload for node in nodes):
-        return f"Remove all workloads but {nodes[0].name} from the cluster and the inventory: {_SEE_MANUAL}"
+        return f"Remove all workloads but {nodes[0].name} from the cluster and the inventory: {sentences.SEE_ELECTIONS}"
     return None
 
 

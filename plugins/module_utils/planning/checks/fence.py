@@ -12,6 +12,7 @@ from ...findings import Finding, build_note, build_unchecked_note
 from ...gate.second_service import check_fenced_service
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
+from ...sentences import ENABLE_LOGIN, GIVE_UP_FENCE
 from ...stores.clients.messages import select_sessions_matching_nodes
 from ...stores.clients.poolers import exclude_unused_poolers
 from ...stores.interface import AT_RESET
@@ -30,11 +31,10 @@ _KNOWN = (
     "Check that all Cassandra nodes are up, and that the login works. If its password is encrypted in the service's"
     " configuration, give it as service_login in atlasdb_kvs_overrides."
 )
-_NO_FENCE = "unset atlasdb_kvs_new_login. The old login then stays enabled, also for a client that the run misses"
 _LET_IT_IN = "Add the new login to the server's pg_hba.conf, or to the connection pooler's users. Then reload it."
 _SAME_PLACE = "Correct hosts, port and database in atlasdb_kvs_overrides: they must name the nodes' database."
 _REPLICATE_APART = "Give each standby, subscriber and backup a login of its own."
-_OWN_LOGINS = f"Remove user= from the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
+_OWN_LOGINS = f"Remove user= from the connection pooler's entry for the database. If you cannot, {GIVE_UP_FENCE}."
 
 
 def old_login(nodes: list[Node], record: FlatHandoverRecord) -> str | None:
@@ -74,7 +74,7 @@ def _check_new_login_keeps_role(service: ServiceFacts, course: ActionPlan, look:
         return []
     when = " once the nodes' pooler has reset a session" if loss == AT_RESET else ""
     found = f"This release of PostgreSQL does not let the new login {look['new']} act as its default role{when}."
-    do = f"Update PostgreSQL to 12.22, 13.18, 14.15, 15.10, 16.6, 17.2 or later. If you cannot, {_NO_FENCE}."
+    do = f"Update PostgreSQL to 12.22, 13.18, 14.15, 15.10, 16.6, 17.2 or later. If you cannot, {GIVE_UP_FENCE}."
     return [Refusal("fence-login", found, do)]
 
 
@@ -147,7 +147,7 @@ def _check_none_is_cut_off(service: ServiceFacts, look: LoginFenceSnapshot) -> l
         recorded, target = service.recorded_timestamp_sources, get_target_source(service)
         left += [name for name in service.absent if recorded.get(name) == target]
     found = f"The fence would disable the login {look['old']}, which {', '.join(left)} already uses on TimeLock."
-    return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []
+    return [Refusal("fence-changed", found, f"For this service, {GIVE_UP_FENCE}.")] if left else []
 
 
 def _unknown(service: ServiceFacts, look: LoginFenceSnapshot) -> Refusal | None:
@@ -156,7 +156,7 @@ def _unknown(service: ServiceFacts, look: LoginFenceSnapshot) -> Refusal | None:
         found = (
             "The fence cannot disable the old database login: its name is encrypted or missing in the configuration."
         )
-        do = f"Write the login's name in plain text. If you cannot, {_NO_FENCE}."
+        do = f"Write the login's name in plain text. If you cannot, {GIVE_UP_FENCE}."
         return Refusal("config-secret-encrypted", found, do)
     if difference := describe_difference("their login", named):
         return Refusal("config-nodes-disagree", difference)
@@ -177,7 +177,7 @@ def _refuse_dropped_login(login: str) -> Refusal:
 
 def _no_such_login(login: str) -> Refusal:
     found = f"The database has no login {login} to disable. Only a pooler may know it, or this is the wrong server."
-    do = f"If the database's address is wrong, correct it in atlasdb_kvs_overrides. Otherwise {_NO_FENCE}."
+    do = f"If the database's address is wrong, correct it in atlasdb_kvs_overrides. Otherwise {GIVE_UP_FENCE}."
     return Refusal("fence-login", found, do)
 
 
@@ -197,10 +197,10 @@ def _of_old(look: LoginFenceSnapshot, fenced: bool) -> list:
         found.append(Refusal("fence-shared", said, _REPLICATE_APART))
     if not state["enabled"] and not fenced:
         said = f"The nodes' login {old} is already disabled, but not by any recorded run."
-        found.append(Refusal("fence-login", said, "Find out who disabled it and why. Enable it again before the run."))
+        found.append(Refusal("fence-login", said, ENABLE_LOGIN))
     elif look["untried"]:
         said = f"The run cannot log in as {old}, so it could not verify that the fence works: {look['untried']}"
-        do = f"{_KNOWN} If you cannot, {_NO_FENCE}." if state["enabled"] else _KNOWN
+        do = f"{_KNOWN} If you cannot, {GIVE_UP_FENCE}." if state["enabled"] else _KNOWN
         found.append(Refusal("fence-login", said, do))
     return found
 

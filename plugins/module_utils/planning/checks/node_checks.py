@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ... import sentences
 from ...bound import ACTIVE
 from ...findings import DRY_RUN, MISSING_PORT, NODE_RESTART, Finding, build_note
 from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
-from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ...serving_state import ServingState
 from ...snapshot import ConfigPathMismatch
@@ -68,8 +68,8 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
 
 def refuse_broken_node(name: str) -> Refusal:
     """Return why a migration does not start a node that was confirmed to be down before it began."""
-    do = "Once the others are migrated, repair the node and migrate again, or remove the node from the inventory."
-    return Refusal(UNHEALTHY_CODE, f"{name} is confirmed to be down (timelock_confirmed_down), so it stays held.", do)
+    found = f"{name} is confirmed to be down (timelock_confirmed_down), so it stays held."
+    return Refusal(UNHEALTHY_CODE, found, sentences.REPAIR_AND_MIGRATE)
 
 
 def _check_login_is_enabled(service: ServiceFacts, node: Node) -> list[Refusal]:
@@ -78,7 +78,7 @@ def _check_login_is_enabled(service: ServiceFacts, node: Node) -> list[Refusal]:
     if not (is_to_start and node.mode == TIMELOCK and is_locked_out(service.store, login)):
         return []
     found = f"The file of {node.name} has the login {login}, which the fence has disabled."
-    return [Refusal("fence-changed", found, "Give the node the login that the others have.")]
+    return [Refusal("fence-changed", found, sentences.COPY_LOGIN)]
 
 
 def _check_restart_is_safe(node: Node, action_plan: ActionPlan) -> list[Refusal]:
@@ -140,7 +140,7 @@ def _check_node_is_visibly_serving(
     if node.mode == HELD:
         rewritten = action_plan.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
         found = f"{node.name} is held, and somebody has rewritten its configuration file."
-        return [Refusal("hold-impossible", found, GIVE_BACK)] if rewritten else []
+        return [Refusal("hold-impossible", found, sentences.RESTORE_KEPT_FILE)] if rewritten else []
     stays = node.mode == TIMELOCK and not service.request.procedure.leaves_namespace
     if stays:
         return _check_ports_of_staying_node(service, node, action_plan)
@@ -172,7 +172,7 @@ def _refuse_by_serving_state(service: ServiceFacts, node: Node, store_ok: bool) 
         return [_refuse_missing_ports(node)]
     if not node.running:
         found = f"{node.name} is not running: {node.probe['manager_state']}."
-        return _refuse_not_serving(service, node, found, store_ok, _START_ADVICE)
+        return _refuse_not_serving(service, node, found, store_ok, sentences.START_UNLESS_BROKEN)
     if serving.state is ServingState.BLOCKED:
         found = f"{node.name} runs, but does not serve: {serving.reason}."
         return _refuse_not_serving(service, node, found, store_ok, _OBSTACLE_ADVICE)
@@ -294,20 +294,16 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
     if not store_ok:
         return [Refusal(UNHEALTHY_CODE, found, _DO_NOT_START_YET_ADVICE)]
     if service.split_of_embedded_nodes and not node.running:
-        return [Refusal(UNHEALTHY_CODE, found, _OUTSIDE_ELECTION_ADVICE)]
+        return [Refusal(UNHEALTHY_CODE, found, sentences.DO_NOT_START_BESIDE_OTHERS)]
     if node.mode in EMBEDDED_MODES and service.is_bound_invalidated:
-        return [Refusal(UNHEALTHY_CODE, found, _KEEP_STOPPED_ADVICE)]
+        return [Refusal(UNHEALTHY_CODE, found, sentences.KEEP_STOPPED)]
     if objection := check_start_by_hand(service, [node.name]):
-        return [Refusal(UNHEALTHY_CODE, f"{found} {objection.found}", f"Do not start it yet. {objection.do}")]
+        return [Refusal(UNHEALTHY_CODE, f"{found} {objection.found}", f"{sentences.DO_NOT_START_YET} {objection.do}")]
     return [Refusal(UNHEALTHY_CODE, found, _UNREADY_PODS_ADVICE if node.workload else do)]
 
 
-_START_ADVICE = (
-    "Bring the node into service first. If it is in fact running, correct atlasdb_service_unit or atlasdb_pid_file. If "
-    "it is broken for good, name it in timelock_confirmed_down."
-)
 _UNHEALTHY_ADVICE = (
-    "Bring the node into service first. If it is in fact healthy, correct atlasdb_health_url, which must answer 200. "
+    f"{sentences.BRING_INTO_SERVICE} If it is in fact healthy, correct atlasdb_health_url, which must answer 200. "
     "If that URL needs a login, set atlasdb_health_login or atlasdb_health_headers."
 )
 _OBSTACLE_ADVICE = (
@@ -315,15 +311,8 @@ _OBSTACLE_ADVICE = (
 )
 _UNREADY_PODS_ADVICE = "Check that the workload has all its replicas, and that they are ready."
 _SERVICE_PORTS_ADVICE = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
-_OUTSIDE_ELECTION_ADVICE = (
-    "Do not start it beside another node: they share no election, so each would issue timestamps. Keep only the nodes"
-    " of one election in the service's group until the service is on TimeLock."
-)
 _DO_NOT_START_YET_ADVICE = (
     "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
-)
-_KEEP_STOPPED_ADVICE = (
-    "Stop the node if it runs, and do not start it: its configuration is embedded, but the store is invalidated."
 )
 
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ... import sentences
 from ...findings import build_accepted_risk_note, build_note
 from ...identity import require_same_store
 from ...node.files.epoch import SERVER_LIST
@@ -113,7 +114,7 @@ def check_no_orphaned_holds(service: ServiceFacts) -> list[Refusal]:
             continue
         # A workload's hold does not name its run, which is the last one that it has obeyed.
         run = node.hold.get("run_id") or (node.probe.get("epoch") or {}).get("run_id", "unknown")
-        held = f"{node.name} is still held from run {run}"
+        held = sentences.STILL_HELD.format(node=node.name, run=run)
         is_on_record = 0 < node.obeyed_epoch <= service.record.epoch
         if is_on_record and node.workload:
             left = Refusal("config-nodes-disagree", f"{held}, which has ended without releasing it.", _RELEASE_ADVICE)

@@ -12,27 +12,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ... import sentences
 from ...readings import NOT_READ
 from ...voters import LeaderBlock, is_loopback
 from ..facts import ServiceFacts
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..start_by_hand import offer_start_after_edit
 
-SEE_LEADER_BLOCKS = "see 'Change the leader blocks' in the manual"
-
-_DISTRUST_HELD_FILE = "Do not follow the steps in the held file: the node's kept file may be outdated."
-_DELETE_MARKER = "Then delete the .timelock-held file beside its configuration."
-_LEAVE = "take it out of the service's group, and name it in timelock_confirmed_down"
-_DO_NOT_START = "Do not start it."
-_AWAIT_MODEL = (
-    "Bring the other nodes back. If they are gone for good, destroy their machines, take them out of the service's"
-    " group, and name them in timelock_confirmed_down."
-)
-_WITHOUT_MODEL = (
-    "Give the node the configuration files that the others have. If those are embedded, their leaders must list its"
-    f" address, and only its own file may have that as localServer. {_DELETE_MARKER} See 'A node is gone for good' in"
-    " the manual."
-)
+_WITHOUT_MODEL = f"{sentences.COPY_FILES_OF_ANY} {sentences.DELETE_MARKER} {sentences.SEE_LOST_NODE}"
 
 
 def needs_leader_block_by_hand(service: ServiceFacts, node: Node) -> bool:
@@ -49,7 +36,7 @@ def advise_on_node_left_held(service: ServiceFacts, node: Node) -> str:
         steps = _advise_on_file_for_timelock(service, node)
     else:
         steps = advise_on_joining_embedded_nodes(service, node)
-    return f"{_DISTRUST_HELD_FILE} {steps or _WITHOUT_MODEL}"
+    return f"{sentences.DISTRUST_HELD_FILE} {steps or _WITHOUT_MODEL}"
 
 
 def advise_on_joining_embedded_nodes(service: ServiceFacts, node: Node) -> str | None:
@@ -57,14 +44,14 @@ def advise_on_joining_embedded_nodes(service: ServiceFacts, node: Node) -> str |
     models = [other for other in service.readable_nodes if other.mode in EMBEDDED_MODES]
     if not models:
         return None
-    steps = [f"give it the configuration files of {models[0].name}, with its own addresses, also as localServer."]
+    steps = [sentences.COPY_EMBEDDED_FILES.format(model=models[0].name)]
     if node.hold:
-        steps.append(_DELETE_MARKER)
+        steps.append(sentences.DELETE_MARKER)
     # An unfinished run starts the node, and asks the gate first. No run starts a node of an embedded service at rest.
     if service.record.has_unfinished_run:
-        steps.append(_DO_NOT_START)
+        steps.append(sentences.DO_NOT_START)
     else:
-        steps.append(offer_start_after_edit(service, "Then restart it."))
+        steps.append(offer_start_after_edit(service, sentences.RESTART))
     return _advise_on_place(service, node, models, steps)
 
 
@@ -74,9 +61,9 @@ def advise_on_node_held_by_rollback(service: ServiceFacts, node: Node, models: S
     ``models`` are the nodes that have an embedded file, or get one from the rollback.
     """
     if not models:
-        return _AWAIT_MODEL
-    copy = f"wait until {models[0].name} serves, and give {node.name} its configuration files"
-    steps = [f"{copy}, with its own addresses, also as localServer.", _DELETE_MARKER, _DO_NOT_START]
+        return sentences.BRING_OTHERS_BACK
+    copy = sentences.COPY_FILES_ONCE_SERVING.format(model=models[0].name, node=node.name)
+    steps = [copy, sentences.DELETE_MARKER, sentences.DO_NOT_START]
     return _advise_on_place(service, node, models, steps)
 
 
@@ -84,19 +71,16 @@ def advise_on_node_needed_by_rollback(service: ServiceFacts, node: Node, models:
     """Return the steps for a ``node`` without an embedded file, if the ``models`` are too few to elect a leader."""
     if service.absent or any(other.is_absent for other in service.nodes):
         # Those may have the files that are missing, and no abort can do without them.
-        return _AWAIT_MODEL
+        return sentences.BRING_OTHERS_BACK
     if node.hold:
-        return f"Abort the unfinished run first: {node.name} is held, so its file cannot be edited."
+        return sentences.ABORT_BEFORE_EDIT.format(node=node.name)
     # Its own file is edited, since a kept file has the namespace of its time, which a rename may have changed.
-    steps = [
-        "stop it, remove timelock and timelockRuntime from its files, and add the leader block that"
-        f" {models[0].name} has kept, with its own addresses, also as localServer.",
-    ]
+    steps = [sentences.ADD_KEPT_LEADER_BLOCK.format(model=models[0].name)]
     if service.record.document.get("fence"):
-        steps.append("Take the database login from that kept file too.")
-    steps.append(_DO_NOT_START)
+        steps.append(sentences.TAKE_KEPT_LOGIN)
+    steps.append(sentences.DO_NOT_START)
     if not service.record.has_unfinished_run:
-        steps.append("Run the playbook migrate, which starts it and keeps that file for the rollback.")
+        steps.append(sentences.MIGRATE_TO_KEEP_FILE)
     return _advise_on_place(service, node, models, steps)
 
 
@@ -108,8 +92,8 @@ def _advise_on_file_for_timelock(service: ServiceFacts, node: Node) -> str | Non
         return _advise_removal(node)
     if not models:
         return None
-    copy = f"Give {node.name} the configuration files of {models[0].name}, with its own addresses."
-    return f"{copy} {_DELETE_MARKER} {_DO_NOT_START}"
+    copy = sentences.COPY_FILES.format(node=node.name, model=models[0].name)
+    return f"{copy} {sentences.DELETE_MARKER} {sentences.DO_NOT_START}"
 
 
 def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], steps: Sequence[str]) -> str:
@@ -119,7 +103,7 @@ def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], 
         return _advise_removal(node)
     blocks = [model.voter.block for model in models if model.voter.block and not model.voter.leads_alone]
     if len(blocks) < len(models):
-        return f"The service's embedded node runs alone, with no election for a second node. {_advise_removal(node)}"
+        return f"{sentences.RUNS_ALONE} {_advise_removal(node)}"
     if not _can_be_copied(blocks):
         return f"The others' leader blocks differ, so none can be copied. {_advise_removal(node)}"
     if not all(block.shows_all_names for block in blocks):
@@ -127,17 +111,12 @@ def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], 
     elif places := _list_free_places(service, node, blocks[0]):
         lacks_place = f"the address of {node.name} is not {' or '.join(places)}"
     else:
-        return f"The others' leader block has no free place for it. {_advise_removal(node)}"
-    return f"If {lacks_place}, shut it down for good, {_LEAVE}. Otherwise {' '.join(steps)}"
+        return f"{sentences.NO_FREE_PLACE} {_advise_removal(node)}"
+    return f"{sentences.RETIRE_IF.format(lacks_place=lacks_place)} {' '.join(steps)}"
 
 
 def _advise_removal(node: Node) -> str:
-    if node.workload:
-        return f"Delete the workload {node.name}, also from its chart, {_LEAVE}."
-    return (
-        f"Shut {node.name} down for good, {_LEAVE}. To keep it instead, {SEE_LEADER_BLOCKS} once the others serve"
-        " with embedded timestamps."
-    )
+    return (sentences.DELETE_WORKLOAD if node.workload else sentences.RETIRE_OR_CHANGE_BLOCKS).format(node=node.name)
 
 
 def _can_be_copied(blocks: Sequence[LeaderBlock]) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ... import sentences
 from ...bound import ACTIVE
 from ...findings import Finding, build_note
 from ...gate.numbers import is_above, is_below_final_bound
@@ -47,7 +48,7 @@ def check_restarted_since_switch(service: ServiceFacts, _action_plan: ActionPlan
     return refusals
 
 
-RESTART_ADVICE = f"Stop it now: it may still issue embedded timestamps. {ASK_STATUS}"
+RESTART_ADVICE = f"{sentences.STOP_NOW}: it may still issue embedded timestamps. {ASK_STATUS}"
 
 
 def _list_nodes_with_timelock_file(service: ServiceFacts) -> list[Node]:
@@ -76,8 +77,8 @@ _SELF_MIGRATION_NOTE = (
     "none with its old configuration. resume.yml finishes the migration."
 )
 _STOP_OLD_NODE_ADVICE = (
-    f"Stop it now, and check that its process is gone. Then {CONFIRM_ADVICE} See 'Nodes use both sources' in the "
-    "manual."
+    f"{sentences.STOP_NOW}, and check that its process is gone. Then {CONFIRM_ADVICE} See 'Nodes use both sources' in"
+    " the manual."
 )
 
 
@@ -136,8 +137,8 @@ def _advise_on_closed_store(service: ServiceFacts) -> str:
     hosts = [node for node in service.readable_nodes if node.mode == TIMELOCK and not node.workload]
     missed = [node for node in hosts if node.obeyed_epoch < last_run]
     if missed and (steps := advise_on_joining_embedded_nodes(service, missed[0])):
-        return f"A run has closed the store, so {missed[0].name} cannot serve with this file. {steps}"
-    restart = offer_start_after_edit(service, "Then restart each node that does not serve.")
+        return f"{sentences.CLOSED_TO_NODE.format(node=missed[0].name)} {steps}"
+    restart = offer_start_after_edit(service, sentences.RESTART_IDLE_NODES)
     return f"{_CLOSED_STORE_ADVICE} {restart}"
 
 
@@ -185,7 +186,7 @@ def _refuse_unrestarted_nodes(service: ServiceFacts, names: list[str]) -> Refusa
     unused = _may_never_have_used_timelock(service) and _timelock_lacks_namespace(service)
     if not unused:
         return Refusal("node-on-old-service", found, f"Stop it. {_CHECK_IF_SERVED_ADVICE}")
-    start = offer_start_after_edit(service, "Then start those that are down.")
+    start = offer_start_after_edit(service, sentences.START_STOPPED_NODES)
     return Refusal("node-on-old-service", found, f"{_RESTORE_CONFIG_ADVICE} {start}")
 
 
@@ -242,7 +243,7 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
 
 _CLOSED_STORE_ADVICE = (
     "A run has closed the store, so a node that starts with this file does not serve. Processes that started "
-    "earlier can keep running. Give these nodes their embedded file again, also in whatever deploys it. With "
+    f"earlier can keep running. {sentences.GIVE_EMBEDDED_FILES} With "
     "initializeAsync, a node that does not serve stays up and waits to migrate the store, until it is stopped."
 )
 _LOST_INVALIDATION_ADVICE = (
@@ -250,12 +251,13 @@ _LOST_INVALIDATION_ADVICE = (
     f"host that only nodes on TimeLock run. Then {CONFIRM_ADVICE}"
 )
 _STOP_UNTIL_INVALIDATED_ADVICE = (
-    "Stop it now: it may still issue embedded timestamps. The store has become active again: follow 'Somebody restored "
-    f"a backup' in the manual. The node must stay down until the store is invalidated again. {ASK_STATUS}"
+    f"{sentences.STOP_NOW}: it may still issue embedded timestamps. The store has become active again: follow"
+    " 'Somebody restored a backup' in the manual. The node must stay down until the store is invalidated again."
+    f" {ASK_STATUS}"
 )
 _RESTORE_CONFIG_ADVICE = (
-    "Do not restart these nodes with this configuration: they would use TimeLock while the store is active. Give each "
-    "node its previous file. Leave running nodes alone."
+    "Do not restart these nodes with this configuration: they would use TimeLock while the store is active. "
+    + sentences.GIVE_PREVIOUS_FILES
 )
 _MIXED_CONFIGS_ADVICE = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store. The "
@@ -264,8 +266,8 @@ _MIXED_CONFIGS_ADVICE = (
     f"the service, and see 'Nodes use both sources' in the manual. {ASK_STATUS}"
 )
 _CHECK_IF_SERVED_ADVICE = (
-    "Check in the nodes' logs whether one has served on TimeLock with this file. If none has, and none runs, give each "
-    f"its previous file. If one has, see 'Files for TimeLock, and an active store' in the manual. {ASK_STATUS}"
+    f"{sentences.GIVE_PREVIOUS_FILES_IF_UNUSED} If one has, see 'Files for TimeLock, and an active store' in the"
+    f" manual. {ASK_STATUS}"
 )
 _STOP_ALL_ADVICE = (
     "Stop every node now, and start none: TimeLock may repeat timestamps that embedded nodes have issued. See "
@@ -353,16 +355,16 @@ def _refuse_embedded_on_restored_store(service: ServiceFacts) -> list[Refusal]:
 
 
 _REVERTED_ADVICE = (
-    "Stop the node if it runs. Find what changed its configuration, and keep it from doing so again. Then migrate the "
-    "service again: that run gives the node its file for TimeLock, and starts it."
+    f"{sentences.STOP_IF_RUNNING}. Find what changed its configuration, and keep it from doing so again."
+    f" {sentences.MIGRATE_AGAIN}"
 )
 _REVERTED_ON_OLDER_STORE_ADVICE = (
-    "Stop the node if it runs. The store is an older copy, so no migration can correct the node's file. By hand, give "
-    f"the node the file with the settings for TimeLock again. The status then prints the store's repair. {ASK_STATUS}"
+    f"{sentences.STOP_IF_RUNNING}. The store is an older copy, so no migration can correct the node's file."
+    f" {sentences.GIVE_TIMELOCK_FILE} The status then prints the store's repair. {ASK_STATUS}"
 )
 _RESTORED_BACKUP_ADVICE = (
-    "Stop it now if it runs, and do not start it: the store is an older copy, and its bound may be below TimeLock's "
-    "timestamps. See 'Somebody restored a backup' in the manual."
+    f"{sentences.STOP_NOW} if it runs, and do not start it: the store is an older copy, and its bound may be below"
+    " TimeLock's timestamps. See 'Somebody restored a backup' in the manual."
 )
 
 

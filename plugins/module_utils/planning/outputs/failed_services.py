@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Callable, NamedTuple
 
+from ... import sentences
 from ...playbook_command import Limit, PlaybookCommand
 from ...printable import printable
 from ...refusal import advise_on_lock
@@ -45,7 +46,6 @@ _ONLY_WAITING = 0
 
 _MAX_REASONS = 2
 _FINISH_PURPOSE = "Or, to finish instead of aborting"
-_FINISH_AFTER_FIX_PURPOSE = "Or, when that is fixed, to finish instead of aborting"
 
 _UNDO_PURPOSE = "Or, to undo the run (past the point of no return, that stops all nodes and rolls back)"
 _MAX_COMMANDS = 6
@@ -165,7 +165,7 @@ def _build_repetition(now: ServicePlan, own_command: PlaybookCommand) -> Instruc
     client = now.next.client
     confirmations = now._replace(confirmed_client=client).confirmations
     command = own_command.with_options(*list_confirming_options(confirmations))
-    return Instruction("When that is fixed" + describe_client_condition(command, client), command)
+    return Instruction(sentences.WHEN_FIXED + describe_client_condition(command, client), command)
 
 
 def _put_abort_first(
@@ -178,7 +178,7 @@ def _put_abort_first(
         return [again, *other_ways]
     # Another run's lock is nothing to fix: add_take_over names that condition.
     needs_fix = blocker and any(one["code"] not in LOCK_CODES for one in (blocker, *now.next.refusals))
-    return [again, resume._replace(purpose=_FINISH_AFTER_FIX_PURPOSE if needs_fix else _FINISH_PURPOSE)]
+    return [again, resume._replace(purpose=sentences.FINISH_WHEN_FIXED if needs_fix else _FINISH_PURPOSE)]
 
 
 def _explain_nodes_not_serving(

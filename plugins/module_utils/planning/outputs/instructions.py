@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Callable, NamedTuple, Optional, Union
 
+from ... import sentences
 from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, Variable, format_command
 from ...refusal import TAKE_OVER_OPTION
@@ -90,7 +91,7 @@ def list_instructions(service: ServicePlan, way_out: WayOut, after_failure: bool
     if way_out.start:
         return [*_list_starts_by_hand(service, way_out.start), *alternatives]
 
-    purpose = "When that is fixed" if way_out.first or after_failure else "To continue"
+    purpose = sentences.WHEN_FIXED if way_out.first or after_failure else "To continue"
     if way_out.then:
         purpose += describe_client_condition(way_out.then, advice.client)
     if way_out.again and not way_out.first:
@@ -113,7 +114,7 @@ def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequ
     if isinstance(first.do, StartByHand):
         purpose = f"{first.purpose}, only if run {run_id} has died"
     elif to_fix:
-        purpose = f"Only if run {run_id} has died, and {to_fix[0]} is fixed"
+        purpose = sentences.TAKE_OVER_WHEN_FIXED.format(run=run_id, code=to_fix[0])
     else:
         purpose = f"Only if run {run_id} has died"
     return [
@@ -162,9 +163,9 @@ def _describe_repair(command: PlaybookCommand, service: ServicePlan) -> str:
 
     goal = REPAIRS[action]
     if action == RAISE:
-        goal += " (this stops every node)"
+        goal += f" {sentences.STOPS_EVERY_NODE}"
     if service.next.refusals:
-        goal += " once that is fixed"
+        goal += f" {sentences.ONCE_FIXED}"
     if not first:
         return f"To {goal}"
     warning = "Nothing can check that."
@@ -178,7 +179,7 @@ def _describe_alternative(command: PlaybookCommand, service: ServicePlan) -> str
     advice = service.next
     effect = advice.otherwise_effect
     if any(refusal.get("concerns") == UNKNOWN_CLIENT for refusal in advice.refusals):
-        effect += " once that is fixed" + describe_client_condition(command, advice.client)
+        effect += f" {sentences.ONCE_FIXED}" + describe_client_condition(command, advice.client)
     if command.get_value(HIGHEST_ISSUED_OPTION) == NUMBER_PLACEHOLDER:
         return (
             f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ... import sentences
 from ...printable import printable
 from ..action_plan import MIGRATE, RENAME, RESTORE_NODES, ROLL_BACK, RUN_ACTIONS
 from ..grouping import abbreviate_names, group_by_key
@@ -37,7 +38,7 @@ def describe_effect(plan: ServicePlan) -> str:
     goal, stopping = goals.get(plan.todo, "start the nodes that can serve"), _list_serving_nodes_to_stop(plan)
     # A restore stops no node.
     has_cost = stopping and plan.todo != RESTORE_NODES and not plan.only_back
-    return f"{goal} (this first stops {abbreviate_names(stopping)})" if has_cost else goal
+    return f"{goal} {sentences.STOPS_NODES.format(nodes=abbreviate_names(stopping))}" if has_cost else goal
 
 
 def _list_serving_nodes_to_stop(plan: ServicePlan) -> list[str]:

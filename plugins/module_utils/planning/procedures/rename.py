@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ... import sentences
 from ...bound import ACTIVE
 from ...findings import Finding, build_accepted_risk_note, build_unchecked_note
 from ...refusal import Refusal
@@ -85,7 +86,7 @@ def check_no_third_namespace(service: ServiceFacts, _course: ActionPlan) -> list
     leaving, target = former(service), service.request.rename_to
     found = "The node {} has the namespace {}, but the rename is from {} to {}."
     # A rename changes more than one key, so a whole file is copied.
-    do = f"Stop that node. If it belongs to this service, give it the others' file with the namespace {leaving}."
+    do = sentences.JOIN_RENAME.format(namespace=leaving)
     return [
         Refusal("config-nodes-disagree", found.format(node.name, node.namespace, leaving, target), do)
         for node in service.readable_nodes
@@ -106,8 +107,8 @@ def _way_on(service: ServiceFacts) -> str | None:
         return None
     ways = []
     if service.embedded_node_names:
-        file = f"the file for TimeLock again, with the namespace {former(service)}"
-        ways.append(f"Give {', '.join(service.embedded_node_names)} {file}, and do not start it.")
+        names = ", ".join(service.embedded_node_names)
+        ways.append(sentences.GIVE_NAMESPACE.format(nodes=names, namespace=former(service)))
     if service.store_state == ACTIVE:
         ways.append(_INVALIDATE_IT_AGAIN)
     elif not service.is_bound_invalidated:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
+from ... import sentences
 from ...bound import ACTIVE, out_of_range, parse_number
 from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
@@ -98,7 +99,7 @@ def _to_stay_held(service: ServiceFacts, outside_election: Collection[str]) -> d
     reasons = {}
     for node in lacking:
         steps = rejoining.advise_on_node_held_by_rollback(service, node, models)
-        reasons[node.name] = Refusal("config-missing", _NO_COPY.format(node.name), f"It stays held. {steps}")
+        reasons[node.name] = Refusal("config-missing", _NO_COPY.format(node.name), f"{sentences.STAYS_HELD} {steps}")
     return reasons
 
 
@@ -200,11 +201,11 @@ def _check_quorum_is_left(service: ServiceFacts) -> Findings:
     if awaited and count < max(service.quorum, majority):
         # Smaller leader blocks are no way out while these may come back: they would elect a second leader.
         found = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
-        return [Refusal("node-unreachable", found, _BRING_BACK_OR_DESTROY)]
+        return [Refusal("node-unreachable", found, sentences.BRING_BACK)]
     if count < service.quorum:
         found = f"an election needs {service.quorum} nodes, and the service has {count}."
         outcome = "After the rollback no node serves until you change the leader blocks"
-        return [build_note(f"{found} {outcome}: {rejoining.SEE_LEADER_BLOCKS}")]
+        return [build_note(f"{found} {outcome}: {sentences.SEE_LEADER_BLOCKS}")]
     return []
 
 
@@ -250,7 +251,7 @@ def _advise_on_keeping_one_node(service: ServiceFacts) -> str:
     if not kept.voter.leads_alone:
         steps.append(
             f"After the rollback, {kept.name} stays down until its leader block lists no other node:"
-            f" {rejoining.SEE_LEADER_BLOCKS}."
+            f" {sentences.SEE_LEADER_BLOCKS}."
         )
     return " ".join(steps)
 
@@ -269,10 +270,10 @@ def _advise_on_no_copy(service: ServiceFacts, node: Node) -> str:
     if node.workload:
         # The one to keep is one without a former file. It gets no leader block, and so needs no other's vote.
         lacking = [other for other in service.readable_nodes if other not in models]
-        return election_checks.advise_scaling([*lacking, *models]) or _NO_FORMER
+        return election_checks.advise_scaling([*lacking, *models]) or sentences.ROLL_BACK_ONE_NODE
     if models:
         return rejoining.advise_on_node_needed_by_rollback(service, node, models)
-    return _NO_FORMER
+    return sentences.ROLL_BACK_ONE_NODE
 
 
 def _logins_that_would_stay(service: ServiceFacts, course: ActionPlan) -> list[Refusal]:
@@ -396,14 +397,6 @@ _BRING_IT_ABOVE = (
 _AS_STATUS_SAYS = "Do not roll back yet: the store may be outdated. First fix what the status reports."
 _GIVE_UP = "The service's migration is unfinished. Finish that first, or abort it."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
-_BRING_BACK_OR_DESTROY = (
-    "Bring them back. If they are gone for good, destroy their machines, take them out of the service's group, and"
-    " name them in timelock_confirmed_down."
-)
-_NO_FORMER = (
-    "Without that copy, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the "
-    "others afterwards: for the steps, see 'Roll back one node first' in the manual."
-)
 
 CHECKS = (
     *NODE_CHECKS,

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ... import sentences
 from ...addresses import AddressSet, Endpoints, split
 from ...findings import PROOF_BASIS, Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
@@ -217,8 +218,8 @@ def _note_unchecked_pooler(service: ServiceFacts, action_plan: ActionPlan) -> li
 
 
 UNCHECKED_POOLER_NOTE = build_note(
-    "if the pooler keeps sessions open after the stop, the run takes them for clients and fails, in spite of"
-    f" timelock_accept_unproven. To avoid that outage, let Ansible reach the pooler's hosts in the group {POOLER_GROUP}"
+    f"{sentences.POOLER_MAY_FAIL_RUN} To avoid that outage, let Ansible reach the pooler's hosts in the group"
+    f" {POOLER_GROUP}"
 )
 
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ... import sentences
 from ...gate.changes import Start, check_start
 from ...gate.proof_rules import find_first_reading
 from ...gate.second_service import UNKNOWN_CLIENT
@@ -162,7 +163,7 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
     outcome = messages.describe_left(state, context.nodes, inputs.offline, list_restore_results(inputs))
     outcome.turns_back, outcome.nodes_down = decision.turns_back, _describe_down_nodes(inputs, state)
     if deserves_second_attempt(inputs, state):
-        outcome.second_attempt = f"{context.service}: {inputs.failure.found} The run has taken its steps again."
+        outcome.second_attempt = f"{context.service}: {inputs.failure.found} {sentences.HAS_REPEATED_STEPS}"
     try:
         if inputs.plan.todo == REPAIR_ONLINE and inputs.lock.succeeded:
             outcome.words = "no node was stopped or started"

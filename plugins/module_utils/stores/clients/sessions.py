@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, TypedDict
 
+from ... import sentences
 from ...addresses import AddressSet, leads_to_server, spelled, split
 from ...proofs import stamp_now
 from ...refusal import Refusal
@@ -168,7 +169,7 @@ def list_gaps(view: View) -> list[str]:
     if view["kind"] == NODES:
         gaps.append("Without the group cassandra_nodes, no run sees a client on another host.")
     if view.get("pooler", {}).get("idle"):
-        gaps.append("The clients behind the pooler were not checked.")
+        gaps.append(sentences.POOLER_CLIENTS_UNCHECKED)
     return gaps
 
 
