@@ -31,7 +31,7 @@ def judge(planner, seed):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="python -m histories", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tests/run.py histories", description=__doc__)
     parser.add_argument("--count", type=int, default=500, help="how many histories")
     parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many processes")

@@ -34,6 +34,7 @@ from .restores import (
 )
 from .search import Draw
 from .servers import Cassandra
+from .wording import CODES, sentences
 from .world import BLOCK, CLOSED, CONFIG, INVALIDATED, OPEN, Violation, parse
 
 STATUS = "status.yml"
@@ -54,7 +55,11 @@ _OF_UNFINISHED = ("resume.yml", "abort.yml")
 _UNASKED = (*["resume.yml"] * 3, "abort.yml", "migrate.yml", "rehearse.yml", "reverse.yml", "server_list.yml")
 _PARTS_OF_STORE = (STORE, STORE, DUMP, DUMP, TABLES, TABLES, TABLES, TABLES_ALONE, TABLE, TABLE)
 _FAULTS_OF_REPAIR = ("kill", "kill_in_flight", "lose_answer", "time_out", "lose_store", "lose_timelock")
-_START_BY_HAND = re.compile(r"On the host of (.*)")
+_ADVICE_TO_GIVE_FILES = (
+    sentences.GIVE_EMBEDDED_FILES, sentences.GIVE_PREVIOUS_FILES, sentences.GIVE_PREVIOUS_FILES_IF_UNUSED,
+    sentences.GIVE_TIMELOCK_FILE, sentences.LEAVE_OLD_NAMESPACE, sentences.LEAVE_OTHER_NAMESPACE,
+    CODES["migration-by-hand"],
+)  # fmt: skip
 _MOST_COMMANDS = 9
 _MOST_REFUSALS = 3
 """A screen shows the first of its causes, so each may take a further attempt."""
@@ -223,10 +228,10 @@ def follow_status(simulation, faults_of_run=_no_events, follows_held_files=False
         offers = [offer for offer in simulation.screen.offers if offer.is_a_run]
         if _type_printed_starts(simulation):
             continue
-        if "If it is no copy" in text:
+        if any(one.code == "store-copied" and "timelock_accept_identity" in one.do for one in simulation.screen.advice):
             _repair_own_store(simulation)
             continue
-        is_wrong = bool(re.search(r"(?m)^orders +wrong", text))
+        is_wrong = simulation.screen.is_alarm
         leads_above_all = "timelock_repair_action" in text or "timelock_lost" in text
         if _would_repeat(world) and not (is_wrong or leads_above_all):
             raise Violation("the status is well while a start would repeat timestamps")
@@ -249,7 +254,7 @@ def _type_run(simulation, command, events_at=_no_events, follows_held_files=Fals
 
 
 def _enable_login_if_told(simulation):
-    if "Enable it again before the run" in simulation.screen.text:
+    if simulation.screen.says(sentences.ENABLE_LOGIN):
         simulation.note_manual_step("enable the login that a fence has disabled.")
         enable_old_login(simulation.world)
 
@@ -260,8 +265,7 @@ def _type_printed_starts(simulation):
     No guard of the simulator stands in the way, as it does for the fault "start": the screen alone answers for it.
     """
     world = simulation.world
-    lines = [line for offer in simulation.screen.offers if (line := _START_BY_HAND.match(offer.purpose))]
-    names = [name for line in lines for name in re.findall(r"orders-\d+", line[1])]
+    names = [name for offer in simulation.screen.offers for name in offer.starts]
     hosts = [host for host in map(world.host, names) if not host.client]
     for host in hosts:
         simulation.note_manual_step(f"the printed start of {host.name}.")
@@ -283,7 +287,8 @@ def _would_repeat(world):
 def _choose_command(simulation, offers):
     """Return the command to type, or None after doing by hand what the status says."""
     world = simulation.world
-    text = simulation.screen.text
+    screen = simulation.screen
+    text = screen.text
     if "Could not connect to the database" in text and not world.old_login_works:
         # The runbook says that no repair brings back a fence's logins.
         simulation.note_manual_step("the node's log. It enables the login that a fence has disabled.")
@@ -300,19 +305,19 @@ def _choose_command(simulation, offers):
         if "timelock_accept_unproven" in text and "repair" in command:
             return f"{command} -e timelock_accept_unproven=checked"
     adoption = " -e timelock_adopt_namespace=true" if "timelock-namespace-used" in text else ""
-    if "Bring the node into service first" in text:
-        simulation.note_manual_step("Bring the node into service first.")
+    if screen.says(sentences.BRING_INTO_SERVICE, CODES["node-unhealthy-before"]):
+        simulation.note_manual_step("the advice to start the nodes.")
         for host in world.hosts:
             world.start(host)
-    elif re.search("embedded file again|previous file|file that it had before|give the node the file with", text):
+    elif screen.says(*_ADVICE_TO_GIVE_FILES):
         _give_files_of_last_run(simulation)
-    elif "To migrate it, first open the store" in text and world.store == CLOSED:
+    elif screen.says(sentences.OPEN_STORE_BY_HAND) and world.store == CLOSED:
         _open_store_by_hand(simulation)
-    elif "is still held from run" in text:
+    elif screen.says(sentences.STILL_HELD):
         simulation.follow_advice()
     elif offers:
         return _fill_in_number(offers[0].command, simulation) + adoption
-    elif adoption and "Then migrate the service again" in text:
+    elif adoption and screen.says(sentences.MIGRATE_AGAIN):
         return "migrate.yml" + adoption
     elif adoption and "invalidated-after-rollback" in text:
         return "repair.yml -e timelock_repair_action=accept" + adoption

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from .faults import kept_file
 from .restores import enable_old_login
+from .wording import sentences
 from .world import CONFIG, INVALIDATED, Host, Violation, World, parse
 
 if TYPE_CHECKING:
@@ -60,17 +61,14 @@ def _is_true(line: str, world: World, host: Host) -> bool:
     files = [parse(kept_file(other) or other.content) for other in world.hosts]
     epoch_of_hold = json.loads(host.files[host.marker][0])["epoch"]
     truths = {
-        "No run is alive": not world.late,
-        "You can log in to every node": all(other.is_reachable and other.is_listed for other in world.hosts),
-        "Every node is stopped": not any(other.client for other in (*world.hosts, world.stray)),
-        "No node has a block timelock": all(file and not file.namespace for file in files),
-        "The service has one node, or the leader block": len(world.hosts) == world.size,
-        "The database was not restored, replaced or failed over since the run began": (
-            epoch_of_hold > world.last_epoch_before_restore
-        ),
-        "The store is active": world.store != INVALIDATED,
+        sentences.NO_RUN_IS_ALIVE: not world.late,
+        sentences.ALL_NODES_ARE_KNOWN: all(other.is_reachable and other.is_listed for other in world.hosts),
+        sentences.NO_CLIENT_RUNS: not any(other.client for other in (*world.hosts, world.stray)),
+        sentences.NO_FILE_IS_FOR_TIMELOCK: all(file and not file.namespace for file in files),
+        sentences.ONE_ELECTION_COVERS_ALL: len(world.hosts) == world.size,
+        sentences.STORE_IS_THE_SAME: epoch_of_hold > world.last_epoch_before_restore,
+        sentences.STORE_IS_ACTIVE: world.store != INVALIDATED,
     }
-    for beginning, is_true in truths.items():
-        if line.startswith(beginning):
-            return is_true
-    raise Violation("the operator cannot check a line of the held file", line)
+    if line not in truths:
+        raise Violation("the operator cannot check a line of the held file", line)
+    return truths[line]

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The screens that are kept whole, in screens/. `python -m histories.kept_screens` writes them anew.
+"""The screens that are kept whole, in screens/. `tests/run.py histories.kept_screens` writes them anew.
 
 A screen is the command, and the lines with which its run ends. Ansible's own output is not part of it. The same command
 renews each example in the manual, which follows a comment such as ``<!-- screen plan, lines 2 to 3 -->``.
