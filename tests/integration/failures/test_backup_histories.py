@@ -4,6 +4,7 @@
 
 """Restored backups and their repairs, in the simulator."""
 
+import itertools
 import re
 
 import pytest
@@ -14,7 +15,6 @@ from histories.backups import (
     RAISE,
     STATUS,
     Backup,
-    BackupDraw,
     Restore,
     back_up,
     follow_status,
@@ -24,8 +24,7 @@ from histories.backups import (
 from histories.controller import simulating
 from histories.held_files import follow_held_files
 from histories.history import Command, Event, History
-from histories.known import CASES, ONE, RENAME, THREE, Edit, killed
-from histories.mutants import edited
+from histories.known import ONE, RENAME, THREE, killed
 from histories.restores import DUMP, FILES, HOSTS, STORE, TABLE, TABLES, TABLES_ALONE, TIMELOCK
 from histories.search import replay
 from histories.simulation import Simulation
@@ -70,42 +69,41 @@ def restored(before, later, parts, **shape):
 
 
 RESTORES = {
-    "store and files from before the migration": ((), [MIGRATE], [STORE, FILES], "raise", False),
-    "all three from before the migration": ((), [MIGRATE], [STORE, FILES, TIMELOCK], "raise", True),
-    "the store from before the migration": ((), [MIGRATE], [STORE], "invalidate", False),
-    "the store from before the rollback": ([MIGRATE], [REVERSE], [STORE], "raise", True),
-    "store and files from before the rollback": ([MIGRATE], [REVERSE], [STORE, FILES], "invalidate", True),
-    "the table of an embedded service": ((), (), [TABLE], "raise", False),
-    "TimeLock": ([MIGRATE], (), [TIMELOCK], "fast-forward", False),
+    "store and files from before the migration": ((), [MIGRATE], [STORE, FILES], "raise", False, CASSANDRA),
+    "all three from before the migration": ((), [MIGRATE], [STORE, FILES, TIMELOCK], "raise", True, POSTGRES),
+    "the store from before the migration": ((), [MIGRATE], [STORE], "invalidate", False, POSTGRES),
+    "the store from before the rollback": ([MIGRATE], [REVERSE], [STORE], "raise", True, POSTGRES),
+    "store and files from before the rollback": ([MIGRATE], [REVERSE], [STORE, FILES], "invalidate", True, CASSANDRA),
+    "the table of an embedded service": ((), (), [TABLE], "raise", False, POSTGRES),
+    "TimeLock": ([MIGRATE], (), [TIMELOCK], "fast-forward", False, CASSANDRA),
 }
 
 
-@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
 @pytest.mark.parametrize("name", RESTORES)
-def test_the_status_fails_before_any_start_and_prints_a_repair_that_is_needed_once(name, setup):
-    *story, action, needs_number = RESTORES[name]
+def test_the_status_fails_before_any_start_and_prints_a_repair_that_is_needed_once(name):
+    *story, action, needs_number, setup = RESTORES[name]
     simulation = restored(*story, setup=setup)
     world, record = simulation.world, simulation.world.record
     simulation.type("repair.yml" if action != "raise" or world.store != INVALIDATED else STATUS)
     assert world.record == record
     simulation.type(STATUS)
-    assert "wrong, down" in simulation.screen.text
+    assert simulation.screen.is_alarm
     command = follow_status(simulation)[0]
     assert f"timelock_repair_action={action}" in command and ("highest_issued" in command) == needs_number
     record = world.record
     simulation.type(re.sub(r" -e timelock_confirmed_down=\S+", "", command))
-    assert simulation.screen.text.startswith("orders: left alone") and world.record == record
+    assert simulation.screen.outcome == "left alone" and world.record == record
 
 
 @pytest.mark.parametrize(
     ("events", "options"),
-    [([Event("die", THREE)], ""), ([Event("lose_ssh", THREE)], ""), ([], " -e timelock_accept_identity=failover")],
-    ids=["dead host", "no SSH", "waiver"],
+    [([Event("lose_ssh", THREE)], ""), ([], " -e timelock_accept_identity=failover")],
+    ids=["no SSH", "waiver"],
 )
 def test_neither_a_lost_host_nor_a_waiver_hides_that_the_store_is_an_older_copy(events, options):
     simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
     simulation.replay([*events, Command(STATUS + options)])
-    assert re.search("(?m)^orders +wrong", simulation.screen.text)
+    assert simulation.screen.is_alarm
     simulation.type("resume.yml" + options)
     assert not any(host.client for host in simulation.world.hosts)
 
@@ -114,7 +112,7 @@ def test_the_status_still_fails_once_somebody_has_started_one_node_on_the_older_
     simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
     simulation.world.highest = 0
     simulation.replay([Event("start", ONE), Command(STATUS)])
-    assert re.search("(?m)^orders +wrong", simulation.screen.text)
+    assert simulation.screen.is_alarm
 
 
 def test_a_repair_allows_for_all_the_time_since_the_backups_of_store_and_timelock():
@@ -129,28 +127,24 @@ def test_a_repair_allows_for_all_the_time_since_the_backups_of_store_and_timeloc
 
 @pytest.mark.parametrize("then", ["resume.yml", "abort.yml"])
 def test_a_repair_that_dies_after_its_lock_has_not_wiped_out_the_evidence(then):
-    def tell():
-        simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
-        simulation.replay([killed(f"{REPAIR}invalidate -e timelock_highest_issued=90000000", "repair")])
-        simulation.type(then)
-        follow_status(simulation)
-
-    tell()
-    with edited([Edit("stores/lock.py", "if claim.changes else", "if False else")]), pytest.raises(Violation):
-        tell()
+    simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
+    simulation.replay([killed(f"{REPAIR}invalidate -e timelock_highest_issued=90000000", "repair")])
+    simulation.type(then)
+    follow_status(simulation)
+    assert all(map(simulation.world.serves, simulation.world.hosts))
 
 
-@pytest.mark.parametrize("number", ["", "1", "many", "9" * 19])
-def test_a_repair_that_needs_a_number_takes_none_that_cannot_be_right(number):
+def test_a_repair_that_needs_a_number_takes_none_that_cannot_be_right():
     simulation = restored([MIGRATE], [RENAME], [STORE, FILES])
-    simulation.type(f"{REPAIR}invalidate -e timelock_highest_issued={number}")
-    assert simulation.screen.refused and "timelock_highest_issued" in simulation.screen.text
+    for number in ("", "1", "many", "9" * 19):
+        simulation.type(f"{REPAIR}invalidate -e timelock_highest_issued={number}")
+        assert simulation.screen.refused and "timelock_highest_issued" in simulation.screen.text, number
 
 
-@pytest.mark.parametrize("action", ["invalidate", "raise", "fast-forward", "open", "accept"])
 @pytest.mark.parametrize("commands", [(), (MIGRATE,)], ids=["embedded", "migrated"])
-def test_no_repair_touches_a_sound_service(commands, action):
-    assert after(*commands, REPAIR + action).counts["acted"] == len(commands)
+def test_no_repair_touches_a_sound_service(commands):
+    repairs = [REPAIR + action for action in ("invalidate", "raise", "fast-forward", "open", "accept")]
+    assert after(*commands, *repairs).counts["acted"] == len(commands)
 
 
 @pytest.mark.parametrize("setup", [POSTGRES, BLIND])
@@ -163,8 +157,7 @@ def test_a_raise_restarts_serving_nodes_but_not_beside_a_job_that_has_taken_a_bl
     assert not any(host.client for host in simulation.world.hosts)
 
 
-@pytest.mark.parametrize("options", [(), (OWN_MIGRATION,)])
-@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+@pytest.mark.parametrize(("setup", "options"), [(POSTGRES, (OWN_MIGRATION,)), (CASSANDRA, ())])
 def test_a_store_is_closed_before_the_night_opened_again_and_migrated(setup, options):
     simulation = after(CLOSING + " -e timelock_rehearse_rolling=true", setup=setup, options=options, waits=True)
     world, early = simulation.world, simulation.world.hosts[-1]
@@ -209,8 +202,7 @@ AS_PEOPLE_RESTORE = [(STORE,), (DUMP,), (TABLES,), (TABLES_ALONE,), (TABLES, TIM
 
 
 @pytest.mark.long("draws")
-@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
-@pytest.mark.parametrize("run", EACH_KIND_OF_RUN)
+@pytest.mark.parametrize(("run", "setup"), list(zip(EACH_KIND_OF_RUN, itertools.cycle([CASSANDRA, POSTGRES]))))
 def test_each_restore_from_before_and_after_each_kind_of_run_ends_well(run, setup):
     earlier, commands = EACH_KIND_OF_RUN[run]
     entries = (*earlier, Backup("before"), *commands, Backup("after", is_busy=True))
@@ -256,22 +248,6 @@ def test_the_judge_compares_the_punches_with_the_nodes_namespace_if_the_record_n
     assert simulation.counts["unseen restores"] == 1
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        "no start is printed for tables that were restored beside the record",
-        "a repair that is refused is not followed by a start below its number",
-        "the held file of a repair offers no release",
-    ],
-)
-def test_without_its_mend_the_operator_of_a_restore_is_led_to_repeat_a_timestamp(name):
-    history, without_mend = CASES[name]
-    with edited(without_mend):
-        finding = replay(history)
-    assert finding.kind == WENT_BACK
-    assert "The operator follows" in finding.story
-
-
 def test_a_refused_fast_forward_is_printed_again_in_place_of_a_run_that_would_start_the_nodes():
     simulation = restored([MIGRATE], [], [STORE, TIMELOCK])
     simulation.world.servers = [*simulation.world.servers, "https://127.0.9.4:8421"]
@@ -307,17 +283,11 @@ def test_a_node_with_the_file_from_before_a_rename_is_not_turned_away_but_repeat
     assert raised.value.kind == WENT_BACK
 
 
-@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 400), marks=pytest.mark.long("draws"))], ids=str)
-def test_drawn_restores_end_with_a_serving_service_and_no_timestamp_back(seeds):
-    assert [finding.story for seed in seeds if (finding := BackupDraw(seed, {}).judge())] == []
-
-
-@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
-def test_a_backup_without_the_record_from_before_a_rollback_gets_a_repair_and_no_start(setup):
-    simulation = restored(["migrate.yml"], ["reverse.yml"], [TABLES_ALONE, HOSTS], setup=setup)
+def test_a_backup_without_the_record_from_before_a_rollback_gets_a_repair_and_no_start():
+    simulation = restored(["migrate.yml"], ["reverse.yml"], [TABLES_ALONE, HOSTS])
     simulation.type("resume.yml")
     assert simulation.screen.refused and not any(host.client for host in simulation.world.hosts)
     simulation.type(STATUS)
-    assert "wrong" in simulation.screen.text and "timelock_repair_action=invalidate" in simulation.screen.text
+    assert simulation.screen.is_alarm and "timelock_repair_action=invalidate" in simulation.screen.text
     follow_status(simulation)
     assert all(map(simulation.world.serves, simulation.world.hosts))

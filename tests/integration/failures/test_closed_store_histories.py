@@ -4,6 +4,7 @@
 
 """A rehearsal has closed the store, and one node gets its file for TimeLock early. In the simulator."""
 
+import itertools
 import re
 
 import pytest
@@ -13,10 +14,11 @@ from histories.controller import simulating
 from histories.history import Command, Event, History
 from histories.known import RENAME, killed
 from histories.simulation import Simulation
+from histories.wording import find_nodes, sentences
 from histories.world import BLOCK, CLOSED, CONFIG, INVALIDATED, SERVICE
 
 OPEN_IT = "repair.yml -e timelock_repair_action=open"
-ALARMS = "timestamps-went-back|bound-contradicted|bound-below-record|second-timestamp-service|Stop every node"
+ALARMS = "timestamps-went-back|bound-contradicted|bound-below-record|second-timestamp-service"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -53,6 +55,10 @@ def with_waiting_node(blocks_since_closing=0):
     return simulation
 
 
+def names_waiting_node(simulation):
+    return any("_punch" in note and find_nodes(note) == ["orders-3"] for note in simulation.screen.plan["notes"])
+
+
 COUNTERS = {
     "new": lambda _world: 0,
     "restarted": lambda _world: BLOCK,
@@ -62,34 +68,35 @@ COUNTERS = {
 }
 
 
-@pytest.mark.parametrize("status", ["status.yml", STATUS, f"{STATUS} -e timelock_history_hours=2"])
-@pytest.mark.parametrize("counter", COUNTERS)
+@pytest.mark.parametrize(
+    ("counter", "status"), list(zip(COUNTERS, itertools.cycle([STATUS, f"{STATUS} -e timelock_history_hours=2"])))
+)
 def test_the_status_names_the_waiting_node_and_its_advice_leads_to_a_migration(counter, status):
     simulation = with_waiting_node(blocks_since_closing=3)
     world = simulation.world
     world.namespaces[SERVICE] += COUNTERS[counter](world)
-    for minutes in (1, 1, 8):
+    for minutes in (1, 9):
         work(world, minutes)
         simulation.type(status)
         assert not re.search(ALARMS, simulation.screen.text), simulation.screen.text
-        assert "orders-3 waits, and does not serve" in simulation.screen.text
-    assert "Give these nodes their embedded file again" in simulation.screen.text
+        assert names_waiting_node(simulation)
+    assert simulation.screen.says(sentences.GIVE_EMBEDDED_FILES)
 
     early = world.hosts[-1]
     world.write(early, CONFIG, world.embedded_file(early))
     early.client = None
     simulation.type(status)
-    assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
+    assert not (re.search(ALARMS, simulation.screen.text) or simulation.screen.is_alarm), simulation.screen.text
     repairs = [offer.command for offer in simulation.screen.offers if "repair.yml" in offer.command]
     assert bool(repairs) == (counter == "above the bound")
     if repairs:
         simulation.type(repairs[0])
     else:
-        assert "Bring the node into service first" in simulation.screen.text, simulation.screen.text
+        assert simulation.screen.says(sentences.BRING_INTO_SERVICE), simulation.screen.text
         world.start(early)
     assert all(map(world.serves, world.hosts))
     simulation.type(status)
-    assert not re.search(f"{ALARMS}|orders +wrong", simulation.screen.text), simulation.screen.text
+    assert not (re.search(ALARMS, simulation.screen.text) or simulation.screen.is_alarm), simulation.screen.text
     simulation.type("migrate.yml -e timelock_adopt_namespace=true")
     assert world.store == INVALIDATED, simulation.screen.text
 
@@ -111,15 +118,14 @@ def wait_with_namespace_from_before_rename():
     return simulation
 
 
-@pytest.mark.parametrize("status", ["status.yml", STATUS])
 @pytest.mark.parametrize("tell", [wait_after_failed_migration, wait_with_namespace_from_before_rename])
-def test_a_node_that_waits_outside_the_range_that_a_rollback_has_skipped_raises_no_alarm(tell, status):
+def test_a_node_that_waits_outside_the_range_that_a_rollback_has_skipped_raises_no_alarm(tell):
     simulation = tell()
     for _look in range(2):
         simulation.world.pass_time(1200)
-        simulation.type(status)
+        simulation.type(STATUS)
         assert not re.search(ALARMS, simulation.screen.text), simulation.screen.text
-        assert "orders-3 waits, and does not serve" in simulation.screen.text
+        assert names_waiting_node(simulation)
 
 
 @pytest.mark.parametrize("has_waiting_node", [True, False])
@@ -140,44 +146,33 @@ def test_a_bound_that_has_fallen_on_a_closed_store_still_raises_the_alarm(has_wa
     assert "bound-contradicted" in simulation.screen.text, simulation.screen.text
 
 
-def describe_last_run(simulation):
+def read_row(simulation):
+    """Return the service's row of the status, without its numbers."""
     simulation.type("status.yml")
-    header, row = simulation.screen.text.splitlines()[:2]
-    return row[header.index("LAST RUN") : header.index("DO")].strip()
+    return re.sub(r"\d+", "N", re.sub(" {2,}", " | ", simulation.screen.text.splitlines()[1]))
 
 
-def test_a_repair_that_fails_to_open_the_store_is_not_called_a_rehearsal_or_a_rollback():
+def test_a_repair_that_fails_to_open_the_store_is_not_called_a_rehearsal_or_a_rollback(snapshot):
     simulation = with_waiting_node()
-    assert describe_last_run(simulation) == "rehearsed"
     # The node has its embedded file again, and has not been restarted.
     early = simulation.world.hosts[-1]
     simulation.world.write(early, CONFIG, simulation.world.embedded_file(early))
     simulation.type(OPEN_IT)
-    assert simulation.world.store == CLOSED and "kvs-client-waiting" in simulation.screen.text
-    assert describe_last_run(simulation) == "repair failed"
-    assert "recorded timestamps from TimeLock" in simulation.screen.text and "rollback" not in simulation.screen.text
+    assert simulation.world.store == CLOSED and simulation.screen.cause == "kvs-client-waiting"
+    assert read_row(simulation) == snapshot(name="row")
+    assert [re.sub(r"\d+", "N", note) for note in simulation.screen.plan["notes"]] == snapshot(name="notes")
 
     # Release 1.1.0 has left such a record.
     del simulation.world.record.document["ending"]
-    assert describe_last_run(simulation) == "?"
+    assert read_row(simulation) == snapshot(name="row of 1.1.0")
 
 
-RAISE = "repair.yml -e timelock_repair_action=raise -e timelock_highest_issued=90000000"
-
-
-@pytest.mark.parametrize(
-    ("story", "words"),
-    [
-        ([CLOSING, OPEN_IT], "repaired"),
-        ([RAISE], "repaired"),
-        ([RAISE, "migrate.yml"], "migrated"),
-        (["migrate.yml", "server_list.yml"], "given the new server list"),
-        (["migrate.yml", "server_list.yml", "reverse.yml"], "rolled back"),
-        (["migrate.yml", Event("crash", "orders-3"), "resume.yml"], "started"),
-    ],
-)
-def test_the_status_says_how_the_last_run_has_ended_and_not_an_earlier_one(story, words):
-    simulation = Simulation(History(()))
-    for entry in story:
-        (simulation.happen if isinstance(entry, Event) else simulation.type)(entry)
-    assert describe_last_run(simulation) == words
+def test_the_status_says_how_the_last_run_has_ended_and_not_an_earlier_one(snapshot):
+    simulation, rows = Simulation(History(())), []
+    raising = "repair.yml -e timelock_repair_action=raise -e timelock_highest_issued=90000000"
+    for command in (CLOSING, OPEN_IT, raising, "migrate.yml", "server_list.yml", "resume.yml", "reverse.yml"):
+        if command == "resume.yml":
+            simulation.happen(Event("crash", "orders-3"))
+        simulation.type(command)
+        rows.append(f"{command}: {read_row(simulation)}")
+    assert rows == snapshot

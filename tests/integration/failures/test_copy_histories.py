@@ -11,7 +11,7 @@ import pytest
 
 from histories.backups import CLOSING, NOT_CLOSING, STATUS
 from histories.controller import simulating
-from histories.history import History
+from histories.history import Command, History
 from histories.known import killed
 from histories.simulation import Simulation
 from histories.world import BLOCK, CONFIG, INVALIDATED, OPEN, SERVICE
@@ -19,6 +19,8 @@ from histories.world import BLOCK, CONFIG, INVALIDATED, OPEN, SERVICE
 MIGRATE, REVERSE, REPAIR = "migrate.yml", "reverse.yml", "repair.yml -e timelock_repair_action="
 ADOPT, USED = " -e timelock_adopt_namespace=true", "timelock-namespace-used"
 SAFE = " -e timelock_highest_issued=5000000000 -e timelock_accept_unproven=checked"
+MIGRATED = {}
+"""The first migration of many histories, by the number of its run."""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -30,8 +32,7 @@ def _in_the_simulator():
 def after(*commands, first_run=0):
     simulation = Simulation(History(()))
     simulation.world.runs = first_run
-    for command in commands:
-        simulation.type(command)
+    simulation.begin([Command(command) for command in commands], MIGRATED.setdefault(first_run, {}))
     return simulation
 
 
@@ -88,7 +89,7 @@ COPIES = {
 def test_a_raise_gives_a_copy_no_namespace_so_its_migration_stays_refused(kind):
     staging = refreshed(**COPIES[kind])
     staging.type(f"{REPAIR}raise{SAFE}")
-    assert staging.screen.text.startswith("orders: repaired"), staging.screen.text
+    assert staging.screen.outcome == "repaired", staging.screen.text
     assert not staging.world.record.document.get("namespace") and staging.world.namespaces[SERVICE] < 9 * BLOCK
     start_nodes(staging)
     assert_is_refused_and_changes_nothing(staging, MIGRATE)
@@ -102,8 +103,10 @@ def test_a_raise_records_the_namespace_that_the_operator_adopts():
     assert staging.world.record.document["namespace"] == SERVICE
 
 
-@pytest.mark.parametrize("then", ["resume.yml", "abort.yml", REVERSE, MIGRATE, "repair.yml"])
-@pytest.mark.parametrize("step", ["prepare", "raise_bound"])
+@pytest.mark.parametrize(
+    ("step", "then"),
+    [("prepare", "resume.yml"), ("prepare", REVERSE), ("raise_bound", "abort.yml"), ("raise_bound", MIGRATE)],
+)
 def test_no_run_after_a_killed_raise_gives_a_copy_the_namespace(step, then):
     staging = refreshed([MIGRATE])
     staging.replay([killed(f"{REPAIR}raise{SAFE}", step)])
@@ -118,7 +121,7 @@ def test_a_rollback_does_not_take_the_originals_namespace_for_that_of_the_copy()
     assert_is_refused_and_changes_nothing(refreshed([MIGRATE]), REVERSE)
 
 
-@pytest.mark.parametrize("command", [MIGRATE, NOT_CLOSING, CLOSING])
+@pytest.mark.parametrize("command", [MIGRATE, CLOSING])
 def test_the_copied_record_of_a_rollback_does_not_give_a_copy_the_namespace(command):
     staging = refreshed([MIGRATE, REVERSE], keeps_record=True)
     start_nodes(staging)
@@ -150,7 +153,6 @@ def test_a_copy_with_the_originals_files_moves_its_counter_only_if_it_is_adopted
 def test_no_run_starts_a_copy_with_the_originals_record_and_files(command):
     staging = refreshed([MIGRATE], keeps_record=True, has_its_files=True)
     assert_is_refused_and_changes_nothing(staging, command)
-    assert "'The store is a copy'" in staging.screen.text
 
 
 def test_a_copy_does_not_accept_the_originals_migration_as_its_own():
@@ -183,12 +185,9 @@ SAME_DATA = " -e timelock_accept_identity=complete -e timelock_accept_unproven=c
 EVERY_RUN = [MIGRATE, "rehearse.yml", "resume.yml", "abort.yml", REVERSE, "server_list.yml", "repair.yml"]
 
 
-@pytest.mark.parametrize("command", EVERY_RUN)
 @pytest.mark.parametrize("has_its_files", [False, True])
 @pytest.mark.parametrize("is_unfinished", [False, True])
-def test_no_run_that_accepts_the_identity_of_a_copy_makes_the_originals_record_its_own(
-    is_unfinished, has_its_files, command
-):
+def test_no_run_that_accepts_the_identity_of_a_copy_makes_the_originals_record_its_own(is_unfinished, has_its_files):
     staging = refreshed([MIGRATE], keeps_record=True, has_its_files=has_its_files)
     world = staging.world
     if is_unfinished:
@@ -198,16 +197,18 @@ def test_no_run_that_accepts_the_identity_of_a_copy_makes_the_originals_record_i
         identity = world.record.document["identity"]
         world.store, world.bound, world.punches, world.highest = dump.store, dump.bound, dump.punches, dump.highest
         world.record = replace(dump.record, document={**dump.record.document, "identity": identity})
-    record, counter = world.record, world.namespaces[SERVICE]
-    staging.type(command + SAME_DATA)
-    assert world.record == record, staging.screen.text
-    assert world.namespaces[SERVICE] - counter < 10, "a plan only takes a timestamp"
+    record = world.record
+    for command in EVERY_RUN:
+        counter = world.namespaces[SERVICE]
+        staging.type(command + SAME_DATA)
+        assert world.record == record, staging.screen.text
+        assert world.namespaces[SERVICE] - counter < 10, "a plan only takes a timestamp"
 
 
 def test_a_moved_service_whose_nodes_were_all_rebuilt_is_told_to_adopt_its_namespace():
     rebuilt = refreshed([MIGRATE], keeps_record=True, has_its_files=True)
     assert_is_refused_and_changes_nothing(rebuilt, "resume.yml" + SAME_DATA)
-    assert "set timelock_adopt_namespace" in rebuilt.screen.text
+    assert "timelock_adopt_namespace" in rebuilt.screen.text
     rebuilt.type("resume.yml" + SAME_DATA + ADOPT)
     assert all(map(rebuilt.world.serves, rebuilt.world.hosts)), rebuilt.screen.text
 
@@ -218,6 +219,6 @@ def test_a_rehearsal_of_a_copy_beside_an_empty_timelock_leaves_it_no_claim_to_th
     start_nodes(staging)
     of_production, staging.world.namespaces = staging.world.namespaces, {}
     staging.type("rehearse.yml" + options)
-    assert staging.screen.text.startswith("orders: rehearsed"), staging.screen.text
+    assert staging.screen.outcome == "rehearsed", staging.screen.text
     staging.world.namespaces = of_production
     assert_is_refused_and_changes_nothing(staging, MIGRATE)

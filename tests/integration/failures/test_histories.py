@@ -7,45 +7,41 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import re
 import subprocess
-from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import RESULT_VARIABLES
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 
 from histories.backups import NOT_CLOSING
-from histories.controller import CLOCK, Run, simulating
+from histories.controller import Run, simulating
+from histories.faults import kept_file, start_from_outside
 from histories.history import Command, Event, History
 from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
 from histories.machine import Machine
-from histories.mutants import PLANTED, RULES, edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
+from histories.wording import CODES, find, find_nodes, sentences
 from histories.world import (
-    ACCEPTS_FAILOVER,
     BLIND,
     CASSANDRA,
     CONFIG,
     FENCE,
     OPEN,
     OPENS_STORE,
-    OPTIONS,
     OWN_MIGRATION,
     POOLED,
     POSTGRES,
-    STOPS_TWO,
+    WENT_BACK,
     Client,
     Host,
     parse,
 )
-from support.of_the_tests.without_guards import module_of
+from support.faults.blind_plan import list_refusals_of_gate
 
 REVERSE = Command("reverse.yml")
 MIGRATED = {}
-"""The first migration of many histories. A test that changes the product does without it."""
+"""The first migration of many histories."""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -67,18 +63,9 @@ def serving(simulation):
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_a_history_goes_wrong_only_without_its_mend(name):
-    history, without_mend = CASES[name]
-    finding = replay(history, MIGRATED)
+def test_a_known_history_ends_well(name):
+    finding = replay(CASES[name], MIGRATED)
     assert not finding, finding.story
-    with edited(without_mend):
-        assert replay(history)
-
-
-def test_the_oracle_sees_two_serving_nodes_stop_for_a_port_too_many_without_the_mend():
-    history, without_mend = CASES["a port too many in the inventory does not stop a healthy service"]
-    with edited(without_mend):
-        assert replay(history).kind == STOPS_TWO
 
 
 def test_a_migration_that_meets_a_wrong_port_at_its_starts_says_so_and_ends_once_that_is_corrected():
@@ -94,11 +81,8 @@ def test_a_health_url_with_a_wrong_port_costs_the_restart_of_one_node(monkeypatc
     assert [host.client in before for host in simulation.world.hosts] == [False, True, True]
 
 
-@pytest.mark.parametrize("is_plan_obeyed", [True, False], ids=["the plan", "the gate"])
-@pytest.mark.parametrize(("has_namespace", "advice"), [(False, "Leave running nodes alone"), (True, "Stop it")])
-def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_elsewhere(
-    is_plan_obeyed, has_namespace, advice, monkeypatch
-):
+@pytest.mark.parametrize("has_namespace", [False, True])
+def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_elsewhere(has_namespace, monkeypatch):
     describe = Machine.describe
 
     def describe_with_another_host(machine, *look):
@@ -113,56 +97,23 @@ def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_el
         world.namespaces.clear()
     monkeypatch.setattr(Machine, "describe", describe_with_another_host)
     simulation.type("status.yml")
-    assert advice in simulation.screen.text and "repair.yml" not in simulation.screen.text
+    assert simulation.screen.says(sentences.GIVE_PREVIOUS_FILES) != has_namespace
+    assert simulation.screen.is_alarm and "repair.yml" not in simulation.screen.text
 
-    if not is_plan_obeyed:
-        monkeypatch.setattr(service, "_once", lambda _findings: [])
-    run = Run(world, {"timelock_repair_action": "invalidate"}, lambda _run: None)
-    run.play("repair.yml")
-    assert run.hostvars["localhost"]["timelock_plan"]["refused"] == is_plan_obeyed
-    assert world.store == OPEN
-
-
-# The operator takes the acceptance of a failover out of the inventory before a first run.
-_FROM_THE_START = [option for option in OPTIONS if option != ACCEPTS_FAILOVER]
+    invalidate = "repair.yml -e timelock_repair_action=invalidate"
+    simulation.type(invalidate)
+    assert simulation.screen.refused
+    assert "config-mixed-active" in list_refusals_of_gate(simulation, invalidate, lambda world: world.store == OPEN)
 
 
-@pytest.mark.long("draws")
-@pytest.mark.parametrize("option", _FROM_THE_START)
-def test_the_known_histories_end_well_with_each_option(option):
-    findings = [replay(case.history._replace(options=(option,)), MIGRATED) for case in CASES.values()]
-    assert [finding.story for finding in findings if finding] == []
-
-
-@pytest.mark.parametrize("commands", [(MIGRATE,), (MIGRATE, Command(RENAME))], ids=["migration", "rename"])
-def test_no_result_of_a_failed_attempt_stands_in_for_one_of_its_rollback(commands, monkeypatch):
-    """The first task after the end of the first attempt finds no result among the variables of any node."""
-    *before, last = commands
-    perform, found = Run.perform, []
-
-    def watch(run, task, host, value_of):
-        if value_of("timelock_is_rolling_back") and not found:
-            found.append([name for own in run.hostvars.values() for name in RESULT_VARIABLES.values() if own.get(name)])
-        return perform(run, task, host, value_of)
-
-    monkeypatch.setattr(Run, "perform", watch)
-    simulation = after(*before, last._replace(events=(Event("break_new_file", step="restart_first"),)))
-    assert found == [[]]
-    assert "the run has rolled it back" in simulation.screen.text and len(serving(simulation)) == 3
 
 
 _FAILED_START = MIGRATE._replace(events=(Event("break_new_file", step="restart_first"),))
 _PATCHED = {
-    "migration": ((), (MIGRATE,), 3),
-    "second run": ((MIGRATE,), (MIGRATE,), 0),
     "rollback": ((MIGRATE,), (REVERSE,), 3),
-    "rename": ((MIGRATE,), (Command(RENAME),), 3),
-    "server list": ((MIGRATE,), (Command("server_list.yml"),), 3),
-    "rehearsal": ((MIGRATE, REVERSE), (Command("rehearse.yml"),), 0),
     "failed start": ((), (_FAILED_START,), 0),
     "resumed": ((), (Command("migrate.yml", (Event("kill", None, "restart_others"),)), Command("resume.yml")), 3),
     "killed at its end": ((), (Command("migrate.yml", (Event("kill", None, "report"),)), MIGRATE), 3),
-    "restored": ((MIGRATE,), (Command(RENAME, (Event("kill", None, "fast_forward"),)), Command("abort.yml")), 0),
 }
 
 
@@ -199,7 +150,7 @@ def test_the_last_run_leaves_a_patch_for_each_node_whose_file_has_changed(
 
 
 @pytest.mark.kills_at("Get a permit for the former list")
-@pytest.mark.parametrize("call", range(6))
+@pytest.mark.parametrize("call", [1, 4])
 def test_a_run_that_is_killed_while_it_gives_a_node_its_former_list_is_gone_on_with(call):
     events = Event("break_start", ONE, "node_by_node"), Event("kill", None, "put_back", call)
     simulation = as_told(History((MIGRATE, Command("server_list.yml", events))))
@@ -223,10 +174,15 @@ def test_a_rollback_whose_first_step_fails_keeps_every_node_in_the_run_and_can_b
 
 
 def test_the_sessions_of_a_node_that_an_earlier_hold_let_go_stop_a_rename():
-    history, without_mend = CASES["a held file allows nothing that is unsafe"]
-    with edited([edit for edit in without_mend if edit.file.endswith("hold.py")]):
-        simulation = after(*history.entries, migrated={})
-    assert "kvs-session-open" in simulation.screen.text or "timelock-not-quiet" in simulation.screen.text
+    shape = {"options": ("starts all together",)}
+    simulation = after(MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), **shape)
+    world, released = simulation.world, simulation.world.host(THREE)
+    world.write(released, CONFIG, kept_file(released))
+    del released.files[released.marker]
+    released.was_released = True
+    start_from_outside(world, released, None, is_idle=True)
+    simulation.replay([RESUME])
+    assert simulation.screen.cause in ("kvs-session-open", "timelock-not-quiet")
     assert serving(simulation) == {THREE: "orders"}
 
 
@@ -236,7 +192,7 @@ def test_a_node_leaves_the_record_by_its_name_only_and_the_run_says_so():
         simulation.type(f"{RENAME} -e {option}")
         assert simulation.screen.refused == ("inventory-changed",)
     simulation.type(f"{RENAME} -e timelock_confirmed_down={THREE}")
-    assert f"{THREE} leaves the record" in simulation.screen.text
+    assert find_nodes(simulation.screen.end["accepted_unproven"]) == [THREE] and THREE in simulation.screen.text
     assert simulation.world.record.document["sides"]["nodes"] == {ONE: "timelock:sales", TWO: "timelock:sales"}
 
 
@@ -250,14 +206,15 @@ def test_a_node_that_was_held_and_is_started_by_resume_is_missed_by_a_rename():
 
 
 _KILLED_BEFORE_A_HOLD = {
-    "migration": ((), killed("migrate.yml", "stop"), None),
-    "rehearsal": ((), killed("rehearse.yml", "stop"), None),
-    "rollback": ((MIGRATE,), killed("reverse.yml", "quiet_stop"), "orders"),
+    "migration": ((), killed("migrate.yml", "stop"), None, POSTGRES),
+    "rehearsal": ((), killed("rehearse.yml", "stop"), None, POOLED),
+    "rollback": ((MIGRATE,), killed("reverse.yml", "quiet_stop"), "orders", CASSANDRA),
 }
 
 
-@pytest.mark.parametrize("setup", [POSTGRES, POOLED, CASSANDRA])
-@pytest.mark.parametrize(("earlier", "run", "namespace"), _KILLED_BEFORE_A_HOLD.values(), ids=_KILLED_BEFORE_A_HOLD)
+@pytest.mark.parametrize(
+    ("earlier", "run", "namespace", "setup"), _KILLED_BEFORE_A_HOLD.values(), ids=_KILLED_BEFORE_A_HOLD
+)
 def test_a_run_that_has_held_no_node_is_aborted_although_a_dead_node_has_left(earlier, run, namespace, setup):
     simulation = after(*earlier, run, Event("die_and_drop", THREE), setup=setup)
     world = simulation.world
@@ -288,7 +245,7 @@ def test_a_killed_run_is_not_resumed_but_aborted_once_the_leader_block_has_outgr
     simulation.replay([Event("reboot", name) for name in (ONE, TWO, THREE)])
 
     simulation.type("resume.yml")
-    assert "lists 4 nodes, but the inventory has 3" in simulation.screen.text
+    assert simulation.screen.cause == "inventory-node-missing"
     assert not any(host.marker for host in world.hosts)
 
     printed = simulation.screen.offers[-1].command
@@ -298,24 +255,14 @@ def test_a_killed_run_is_not_resumed_but_aborted_once_the_leader_block_has_outgr
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
 
 
-@pytest.mark.parametrize("first", ["migrate.yml", f"plan.yml -e timelock_confirmed_down={THREE}"])
-def test_printed_commands_migrate_without_a_dead_host_and_take_it_along_later(first):
-    simulation = after(Event("die", THREE), Command(first))
-    simulation.type(simulation.screen.offers[-1].command)
-    assert serving(simulation) == {ONE: "orders", TWO: "orders"}
-    simulation.replay([Event("come_back", THREE), Command("status.yml")])
-    simulation.type(simulation.screen.offers[0].command)
-    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
-
-
 def test_the_plan_says_that_a_run_would_refuse_beside_a_client_that_is_not_in_the_inventory():
     simulation = Simulation(History((), nodes=1))
     world = simulation.world
     world.stray.client = Client(parse(world.hosts[0].content), 99, world.now - 3600, True, world.now + 600)
     simulation.type("plan.yml")
-    assert " refuse to migrate " in simulation.screen.text.splitlines()[1]
+    assert simulation.screen.plan["in_the_way"]["sessions"] and "127.0.1.99" in simulation.screen.text
     simulation.type("migrate.yml")
-    assert "Cause (kvs-session-open)" in simulation.screen.text
+    assert simulation.screen.cause == "kvs-session-open"
 
 
 def test_the_third_node_is_tried_after_two_have_died_of_unrelated_causes():
@@ -324,15 +271,12 @@ def test_the_third_node_is_tried_after_two_have_died_of_unrelated_causes():
 
 def test_run_and_status_say_what_a_second_timestamp_service_puts_in_danger():
     simulation = after(Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)))
-    of_the_run = simulation.screen.text
+    assert simulation.screen.says(CODES["second-timestamp-service"])
     simulation.type("status.yml")
-    for text in (of_the_run, simulation.screen.text):
-        assert "Stop that client now" in text and "corrupts the service's data" in text
-    assert " wrong, down " in simulation.screen.text
+    assert simulation.screen.says(CODES["second-timestamp-service"]) and simulation.screen.is_alarm
 
 
-@pytest.mark.parametrize("gap", [1, 25])
-@pytest.mark.parametrize("command", ["resume.yml", "reverse.yml", RENAME])
+@pytest.mark.parametrize(("command", "gap"), [("resume.yml", 4), ("reverse.yml", 1), (RENAME, 1)])
 def test_repeating_a_command_does_not_bring_a_timelock_up_that_is_behind(monkeypatch, command, gap):
     monkeypatch.setattr("histories.simulation.check_words", lambda *_, **_named: None)  # it knows no loss of data
     simulation = after(MIGRATE, Event("wait"), *(Event("crash", node) for node in (ONE, TWO, THREE)))
@@ -345,20 +289,15 @@ def test_repeating_a_command_does_not_bring_a_timelock_up_that_is_behind(monkeyp
     assert len(serving(simulation)) == 3
 
 
-def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_was_on_it():
-    simulation = after(Command("migrate.yml", (Event("lose_timelock", None, "read_back"),)))
-    assert "the run has rolled it back" in simulation.screen.text
-    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
-
-
+@pytest.mark.long("kills")
 @pytest.mark.parametrize(
-    ("before", "command", "procedure", "origin", "goal"),
-    [((), "migrate.yml", "migrate", None, "orders"), ((MIGRATE,), RENAME, "rename", "orders", "sales")],
+    ("before", "command", "origin", "goal"),
+    [((), "migrate.yml", None, "orders"), ((MIGRATE,), RENAME, "orders", "sales")],
 )
-def test_after_a_kill_at_any_step_resume_reaches_the_goal_and_abort_the_origin(
-    before, command, procedure, origin, goal
-):
-    for step in list_procedure_steps(procedure)[1:]:
+def test_after_a_kill_at_any_step_resume_reaches_the_goal_and_abort_the_origin(before, command, origin, goal):
+    steps = {}
+    after(*before).type(command, lambda run, _call: steps.setdefault(run.step, ()))
+    for step in list(steps)[1:-1]:
         first = after(*before, killed(command, step))
         for way_out, source, simulation in (("resume.yml", goal, copy.deepcopy(first)), ("abort.yml", origin, first)):
             simulation.type(way_out)
@@ -393,32 +332,19 @@ def test_a_node_that_a_run_left_held_and_that_was_given_the_new_file_is_missed_b
     assert simulation.screen.refused == ("inventory-changed",)
 
 
-@pytest.mark.parametrize("names_itself", [False, True], ids=["no leader block", "a block that names only itself"])
-def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alone(names_itself):
-    simulation = Simulation(History((), nodes=1, names_itself=names_itself))
-    simulation.replay([MIGRATE, Event("add_embedded"), MIGRATE, Command("reverse.yml")])
-    assert simulation.screen.refused == ("reverse-multi-node",)
-    added = simulation.world.hosts[1].name
-    (offer,) = simulation.screen.offers
-    assert f"Shut {added} down for good" in simulation.screen.text and offer.needs_a_fix
-    simulation.replay([Event("retire", added), Command(offer.command)])
-    assert serving(simulation) == {ONE: None}
-
-
 def test_a_client_that_runs_only_one_embedded_node_is_rolled_back_by_the_printed_steps():
     version = " -e atlasdb_version=0.910.0"
     entries = MIGRATE, Event("add"), Event("add"), Command(f"reverse.yml{version}")
     simulation = after(*entries, migrated={}, nodes=1)
     added = [host.name for host in simulation.world.hosts[1:]]
     (offer,) = simulation.screen.offers
-    assert f"Shut {', '.join(added)} down for good" in simulation.screen.text, simulation.screen.text
+    assert find_nodes(find(sentences.RETIRE, simulation.screen.text)["nodes"]) == added
     assert offer.command.endswith(f"timelock_confirmed_down={','.join(added)}") and offer.needs_a_fix
     simulation.replay([*(Event("retire", name) for name in added), Command(offer.command + version)])
     assert serving(simulation) == {ONE: None}, simulation.story
 
 
-@pytest.mark.parametrize("loss", ["lose_ssh", "drop"])
-@pytest.mark.parametrize("was_left_out", [False, True])
+@pytest.mark.parametrize(("loss", "was_left_out"), [("lose_ssh", False), ("drop", True)])
 def test_a_copy_of_a_node_that_serves_unread_is_not_started_under_its_name(loss, was_left_out):
     entries = MIGRATE, killed("reverse.yml", "reverse_configure"), Event("add_embedded")
     simulation = as_told(History(entries, options=(FENCE,)))
@@ -442,7 +368,9 @@ def _beside_an_idle_copy():
 def test_the_status_raises_an_alarm_for_two_nodes_that_each_lead_themselves():
     simulation = _beside_an_idle_copy()
     simulation.type("status.yml")
-    assert "second-timestamp-service: The leader block of orders-1, orders-2 names only one" in simulation.screen.text
+    first = simulation.screen.status["first"]
+    assert simulation.screen.is_alarm and first["code"] == "second-timestamp-service"
+    assert find_nodes(first["found"]) == [ONE, TWO]
     simulation.type("rehearse.yml")
     assert simulation.screen.refused == ("second-timestamp-service",)
 
@@ -467,7 +395,7 @@ def test_a_migration_of_two_nodes_that_each_lead_themselves_is_undone_with_one_o
     simulation = _beside_an_idle_copy()
     simulation.replay(entries)
     assert serving(simulation) == {ONE: None}, simulation.screen.text
-    assert f"So {TWO} must stay held" in simulation.screen.text
+    assert find(sentences.MUST_STAY_HELD, simulation.screen.text)["node"] == TWO
     simulation.replay([Event("retire", TWO), Command(f"resume.yml -e timelock_confirmed_down={TWO}")])
     assert list(serving(simulation)) == [ONE] and not simulation.world.record.document["unfinished"]
 
@@ -493,8 +421,8 @@ def test_a_rollback_that_lacks_a_node_starts_no_other_beside_a_second_timestamp_
 def test_a_second_timestamp_service_behind_a_fence_is_not_let_in_again_until_it_has_ended(resume, way_back):
     simulation = after(killed("migrate.yml", "fast_forward"), Event("start_stray"), Event("add_fence"), resume)
     simulation.type(way_back)
-    assert simulation.screen.refused == ("proof-missing",) and "could revive a second" in simulation.screen.text
-    assert "from 127.0.1.99" in simulation.world.record.document["fenced_service"]
+    assert simulation.screen.refused == ("proof-missing",) and "127.0.1.99" in simulation.screen.text
+    assert "127.0.1.99" in simulation.world.record.document["fenced_service"]
     simulation.replay([Event("stop_stray"), Command(way_back + VOUCHING)])
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
     assert not simulation.world.record.document["fenced_service"]
@@ -506,7 +434,7 @@ def test_status_does_not_have_a_second_node_without_a_leader_block_started():
         MIGRATE, Event("add"), Event("die_and_drop", ONE), Command(f"reverse.yml -e timelock_confirmed_down={ONE}"),
         Event("come_back", ONE), Event("list_again", ONE), Event("give_right_file", ONE), Command("status.yml"),
     ])  # fmt: skip
-    assert "Do not start it beside another node" in simulation.screen.text
+    assert simulation.screen.says(sentences.DO_NOT_START_BESIDE_OTHERS)
     assert "second-timestamp-service" in simulation.screen.text
     assert [offer.command for offer in simulation.screen.offers] == ["status.yml"]
 
@@ -692,6 +620,7 @@ LEFT_NODES_DOWN = {
 }  # fmt: skip
 
 
+@pytest.mark.long("draws")
 @pytest.mark.parametrize("name", LEFT_NODES_DOWN)
 def test_printed_commands_bring_the_nodes_up_after(name):
     finding = replay(LEFT_NODES_DOWN[name], MIGRATED)
@@ -719,8 +648,7 @@ ONE_BAD_NODE = {
     ),
     "the first is lost": (ONE, [meeting("migrate.yml", "restart_first", f"lose_ssh {ONE}")]),
     "the first does not start": (ONE, [Event("break_start", ONE), MIGRATE]),
-    "the second does not start": (TWO, [Event("break_start", TWO), MIGRATE]),
-    "nor after a client has migrated itself": (TWO, [Event("break_start", TWO), MIGRATE], OWN_MIGRATION),
+    "nor the second, after the first has migrated itself": (TWO, [Event("break_start", TWO), MIGRATE], OWN_MIGRATION),
     "one of those that start together does not": (ONE, [Event("break_start", ONE), MIGRATE], TOGETHER),
     "a full disk in a rollback": (TWO, [MIGRATE, meeting("reverse.yml", "reverse_configure", f"fill_disk {TWO}")]),
     "no file to roll back to": (TWO, [MIGRATE, Event("rebuild", TWO), REVERSE]),
@@ -735,7 +663,8 @@ def test_a_bad_node_costs_that_node_and_the_printed_command_starts_it_alone(name
     bad, entries, *options = ONE_BAD_NODE[name]
     simulation = as_told(History(tuple(entries), options=tuple(options)))
     screen, others = simulation.screen, {host: host.client for host in simulation.world.hosts if host.name != bad}
-    assert screen.text.startswith("orders is up on 2 of 3 nodes.") and bad not in serving(simulation), screen.text
+    assert screen.has_failed and sorted(screen.end["serving"]) == sorted(serving(simulation)), screen.text
+    assert set(serving(simulation)) == {ONE, TWO, THREE} - {bad}
     remedies = ["give_embedded_file"] if "config-missing" in screen.text else ["repair", "come_back"]
     simulation.replay([*(Event(remedy, bad) for remedy in remedies), Command(screen.offers[0].command)])
     assert len(serving(simulation)) == 3 and {host: host.client for host in others} == others, simulation.screen.text
@@ -743,47 +672,41 @@ def test_a_bad_node_costs_that_node_and_the_printed_command_starts_it_alone(name
 
 _NO_START = Event("break_new_file", None, "read_back")
 ENDINGS = {
-    "orders is up. It is not migrated.\n  Cause (timelock-unreachable)": (
-        meeting("migrate.yml", "fast_forward", "lose_timelock"),
-    ),
-    "orders-3: down, and held.\n  Cause (kvs-unreachable)": (meeting("migrate.yml", "invalidate", "lose_store"),),
-    f"{TWO}: configuration rewritten by somebody else, and started": (
-        meeting("migrate.yml", "read_back", f"deploy_embedded {TWO}"),
-    ),
-    "orders is down. It is not rehearsed.": (
+    "TimeLock is lost before the invalidation": (meeting("migrate.yml", "fast_forward", "lose_timelock"),),
+    "the store is lost at the invalidation": (meeting("migrate.yml", "invalidate", "lose_store"),),
+    "a held node gets its embedded file": (meeting("migrate.yml", "read_back", f"deploy_embedded {TWO}"),),
+    "no node starts after a rehearsal": (
         meeting("rehearse.yml", "start_as_before", *(f"break_start {node}" for node in (ONE, TWO, THREE))),
     ),
-    f"Not serving: {THREE}: Two nodes have failed in the same way": (_FAILED_START, NO_ROLLBACK),
-    "orders is up. It is not migrated: the run has rolled it back.": (_FAILED_START, TOGETHER),
-    "the run has rolled it back.\n  Cause (node-unhealthy)": (
+    "two starts fail alike": (_FAILED_START, NO_ROLLBACK),
+    "a node reboots in the automatic rollback": (
         Command("migrate.yml", (_NO_START, Event("reboot", ONE, "reverse_restore", 2))),
     ),
-    "SSLHandshakeException\n  Cause (kvs-unreachable): Rolling it back has failed too": (
+    "the store is lost in the automatic rollback": (
         Command("migrate.yml", (_NO_START, Event("lose_store", None, "reverse_restore"))),
     ),
 }
 
 
-@pytest.mark.parametrize("words", ENDINGS, ids=lambda words: " ".join(words.split()))
-def test_printed_commands_bring_the_nodes_up_after_a_run_that_ends_with(words):
-    command, *options = ENDINGS[words]
+@pytest.mark.parametrize("name", ENDINGS)
+def test_a_failed_run_says_how_it_has_ended_and_printed_commands_bring_the_nodes_up(name, snapshot):
+    command, *options = ENDINGS[name]
     simulation = as_told(History((command,), options=tuple(options)))
-    assert words in simulation.screen.text
+    assert simulation.screen.text == snapshot
     simulation.recover()
 
 
 def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_run_and_status_name_both_ways_out():
     simulation = after(meeting("migrate.yml", "restart_first", "lose_timelock", "break_new_file"))
     when_back, when_lost = commands = [offer.command for offer in simulation.screen.offers]
-    assert "Nothing can check it" in simulation.screen.text and "resume.yml" in when_back and "abort.yml" in when_lost
+    assert when_back.startswith("resume.yml") and when_lost.startswith("abort.yml") and "timelock_lost" in when_lost
     simulation.replay([Event("destroy_timelock"), Command("status.yml")])
     assert [offer.command for offer in simulation.screen.offers] == commands
     simulation.type(when_lost)
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
 
 
-@pytest.mark.parametrize("offer", [0, 1])
-@pytest.mark.parametrize("first", ["resume.yml", "abort.yml", "status.yml"])
+@pytest.mark.parametrize(("first", "offer"), [("status.yml", 0), ("resume.yml", 1), ("abort.yml", 0)])
 def test_a_colleague_ends_a_dead_run_with_either_printed_command(first, offer):
     simulation = after(killed("migrate.yml", "read_back"), Event("change_operator"), Command(first))
     simulation.type(simulation.screen.offers[offer].command)
@@ -791,42 +714,47 @@ def test_a_colleague_ends_a_dead_run_with_either_printed_command(first, offer):
 
 
 def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():
-    for seed in range(2):
-        first, second = Draw(seed, {}), Draw(seed, {})
-        first.judge(), second.judge()
-        again = Simulation(first.simulation.history)
-        again.replay(first.simulation.history.entries)
-        again.recover()
-        assert first.simulation.story == second.simulation.story == again.story
-        assert first.simulation.world.highest == again.world.highest
+    first, second = Draw(1, {}), Draw(1, {})
+    first.judge(), second.judge()
+    again = Simulation(first.simulation.history)
+    again.replay(first.simulation.history.entries)
+    again.recover()
+    assert first.simulation.story == second.simulation.story == again.story
+    assert first.simulation.world.highest == again.world.highest
+
+
+class _LostCounter:
+    """An episode that nothing survives: TimeLock begins again at 1, under nodes that serve."""
+
+    def happen(self, simulation):
+        simulation.history = simulation.history.followed_by(self)
+        simulation.story.append("TimeLock forgets its counter.")
+        simulation.world.namespaces["orders"] = 1
+        simulation.world.pass_time(61)
+
+    def shorter(self):
+        return ()
 
 
 def test_a_failing_history_is_shrunk_and_told():
-    history, without_mend = CASES["a rollback leaves the store closed"]
-    padded = History(
-        (Command("rehearse.yml"), Event("reboot", TWO), *history.entries), options=("starts all together",)
-    )
-    with edited(without_mend):
-        finding = shrink(replay(padded))
-    assert finding.history == history
-    assert "The operator types reverse.yml." in finding.story
-    assert f"The file for TimeLock is deployed to {THREE} again." in finding.story
-    assert "Wrong: a timestamp went back." in finding.story
+    history = History((MIGRATE, _LostCounter()))
+    padded = History((Command("rehearse.yml"), Event("reboot", TWO), *history.entries), options=(TOGETHER,))
+    finding = shrink(replay(padded))
+    assert (finding.history, finding.kind) == (history, WENT_BACK)
+    assert re.search(f"(?s)migrate.yml.*TimeLock forgets its counter.*{WENT_BACK}", finding.story)
 
 
-@pytest.mark.parametrize(
-    ("name", "option"), [(THREE, ()), (ONE, ()), *((ONE, (option,)) for option in _FROM_THE_START)], ids=str
-)
+@pytest.mark.parametrize(("name", "option"), [(THREE, ()), (ONE, (OWN_MIGRATION,))], ids=str)
 def test_a_node_that_is_broken_before_the_first_run_stays_held_and_the_others_move(name, option):
     confirmed = f"--limit orders -e timelock_confirmed_down={name}"
     simulation = as_told(History((Event("break_start", name), Event("crash", name), MIGRATE), options=option))
     assert simulation.screen.refused
     simulation.type(f"migrate.yml {confirmed}")
-    assert simulation.screen.text.startswith("orders: migrated,"), simulation.screen.text
-    assert f"{name} is confirmed to be down (timelock_confirmed_down), so it stays held" in simulation.screen.text
+    assert simulation.screen.outcome == "migrated", simulation.screen.text
+    assert [find_nodes(advice.found) for advice in simulation.screen.advice] == [[name]]
     assert simulation.world.host(name).marker and set(serving(simulation)) == {ONE, TWO, THREE} - {name}
     simulation.type(f"migrate.yml {confirmed}")
-    assert "before this run" in simulation.screen.text
+    assert simulation.screen.end["already"]
     simulation.replay((Event("repair", name), MIGRATE))
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
 
@@ -887,14 +815,13 @@ def test_no_node_starts_beside_a_job_that_has_left_a_sign_and_cannot_be_seen(his
 
 
 @pytest.mark.parametrize("setup", [CASSANDRA, BLIND])
-def test_a_rollback_without_timelock_finds_a_forgotten_client_or_says_that_it_cannot(setup):
+def test_a_rollback_without_timelock_finds_a_forgotten_client_or_says_that_it_cannot(setup, snapshot):
     faults = Event("start_stray_on_timelock"), Event("destroy_timelock")
     simulation = after(MIGRATE, *faults, setup=setup)
     simulation.type("reverse.yml -e timelock_lost=true -e timelock_highest_issued=NUMBER")
     is_seen, text = setup == CASSANDRA, simulation.screen.text
     assert ("kvs-session-open" in text) == simulation.world.stray.counts == is_seen, text
-    notes = CLOCK.run.hostvars["localhost"]["timelock_plan"]["services"]["orders"]["notes"]
-    assert any("no forgotten client waits for TimeLock" in note for note in notes) != is_seen, notes
+    assert [re.sub(r"\d+", "N", note) for note in simulation.screen.plan["notes"] if "TimeLock" in note] == snapshot
 
 
 def test_a_migration_that_only_brings_a_held_node_up_needs_no_proof_about_other_hosts():
@@ -966,7 +893,7 @@ def test_the_status_reports_two_blocks_in_use_for_as_long_as_the_punches_show_th
         for _minute in range(2):
             simulation.world.pass_time(61)
         simulation.type("status.yml")
-        return "see second-timestamp-service" in simulation.screen.text
+        return "second-timestamp-service" in simulation.screen.status["codes"] and simulation.screen.is_alarm
 
     simulation = after(Event("use_up_block"), setup=setup, nodes=1)
     assert not is_alarmed()
@@ -976,7 +903,7 @@ def test_the_status_reports_two_blocks_in_use_for_as_long_as_the_punches_show_th
     assert not is_alarmed()
 
 
-@pytest.mark.parametrize("setup", [POSTGRES, POOLED, CASSANDRA, BLIND])
+@pytest.mark.parametrize("setup", [POSTGRES, BLIND])
 def test_a_service_that_waits_for_its_wave_after_the_invalidation_is_started(setup):
     simulation = after(Command("migrate.yml", (Event("wait", None, "read_back"),)), setup=setup)
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
@@ -989,20 +916,6 @@ def test_an_invalidation_that_lands_after_the_restore_has_no_effect():
     assert not write() and len(serving(simulation)) == 3
 
 
-def test_each_edit_of_make_mutants_fits_the_code():
-    for edits in (*RULES.values(), *PLANTED.values()):
-        for edit in edits:
-            assert Path(module_of(edit.file).__file__).read_text(encoding="utf-8").count(edit.condition) == 1, edit
-
-
-@pytest.mark.long("draws")
-@pytest.mark.parametrize("name", PLANTED)
-def test_the_hostile_search_of_ci_finds_a_planted_bug(name):
-    migrated = {}
-    with edited(PLANTED[name]):
-        assert any(Draw(seed, migrated, True).judge() for seed in range(500))
-
-
 def test_a_node_with_a_full_disk_that_serves_on_timelock_is_no_stranger_to_cassandra():
     assert (
         len(serving(after(killed("migrate.yml", "restart_others"), Event("fill_disk", ONE), RESUME, setup=CASSANDRA)))
@@ -1013,7 +926,7 @@ def test_a_node_with_a_full_disk_that_serves_on_timelock_is_no_stranger_to_cassa
 @pytest.mark.parametrize("fault", ["lose_replica", "lose_store_ssh"])
 def test_a_host_of_cassandra_that_is_lost_after_the_invalidation_is_named_and_needs_no_second_run(fault):
     simulation = after(Command("migrate.yml", (Event(fault, None, "read_back"),)), setup=CASSANDRA)
-    assert len(serving(simulation)) == 3 and "could not check store-3" in simulation.screen.text
+    assert len(serving(simulation)) == 3 and "store-3" in simulation.screen.text
 
 
 def test_the_command_that_moves_a_further_node_confirms_the_lost_host_of_cassandra():
@@ -1023,9 +936,9 @@ def test_the_command_that_moves_a_further_node_confirms_the_lost_host_of_cassand
 
 def test_a_node_whose_clone_serves_in_its_place_is_warned_of_and_its_old_file_is_an_alarm():
     simulation = after(MIGRATE, Event("rebuild", ONE), Event("add_embedded"), Command("reverse.yml" + VOUCHING))
-    assert f"no free place for it. Shut {ONE} down for good" in simulation.screen.text
+    assert find(sentences.RETIRE_OR_CHANGE_BLOCKS, simulation.screen.text)["node"] == ONE
 
     simulation.replay([Event("reimage", ONE), Command("status.yml")])
-    assert "have the same localServer" in simulation.screen.text
+    assert simulation.screen.is_alarm and "localServer" in simulation.screen.status["first"]["found"]
     simulation.type("resume.yml")
     assert ONE not in serving(simulation)

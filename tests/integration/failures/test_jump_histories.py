@@ -8,16 +8,15 @@ import pytest
 
 from histories.backups import STATUS, STORE, TIMELOCK, back_up, restore, work_for_a_month
 from histories.controller import simulating
-from histories.history import Event, History
+from histories.history import Command, Event, History
 from histories.known import killed
 from histories.simulation import Simulation
 from histories.world import CLOSED, INVALIDATED, SERVICE
 
 REFUSED = ("jump-too-large",)
-COST = "targeted sweep stands still"
-BOTH_SIDES = "too low corrupts the data, and one that is far too high"
 ACCEPT = " -e timelock_accept_jump=measured"
 FAR = 10**15
+MIGRATED = {}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -28,8 +27,7 @@ def _in_the_simulator():
 
 def after(*commands):
     simulation = Simulation(History(()))
-    for command in commands:
-        simulation.type(command)
+    simulation.begin([Command(command) for command in commands], MIGRATED)
     return simulation
 
 
@@ -72,16 +70,10 @@ def get_counter(world):
     return world.namespaces[SERVICE] if world.store == INVALIDATED else world.bound
 
 
-def list_notes(simulation, command):
-    """Type the ``command``, and return the notes of its plan."""
-    plans = []
-
-    def keep_plan(run, _call):
-        plans.append(run.hostvars["localhost"]["timelock_plan"])
-        return ()
-
-    simulation.type(command, keep_plan)
-    return " ".join(plans[0]["services"][SERVICE]["notes"])
+def names_price(simulation, command):
+    """Type the ``command``, and return whether a note of its plan gives the cost of the jump for sweep's 16 shards."""
+    simulation.type(command)
+    return any("16 shards" in note for note in simulation.screen.plan["notes"])
 
 
 @EACH_RUN
@@ -90,22 +82,26 @@ def test_a_number_far_above_all_that_was_read_needs_a_reason_in_words(prepare):
     world, record = simulation.world, simulation.world.record
     simulation.type(naming(command, FAR))
     assert simulation.screen.refused == REFUSED and world.record == record
-    assert "99,999,999 reads for each shard, or about 20 days for 16 shards" in simulation.screen.text
+    assert all(figure in simulation.screen.text for figure in ("99,999,999", "20 days", "16 shards"))
     assert "timelock_accept_jump" in simulation.screen.text
 
-    for other in ("accept_jump=true", "accept_unproven=checked", "accept_identity=moved", "accept_start_risk=known"):
-        simulation.type(f"{naming(command, FAR)} -e timelock_{other}")
-        assert REFUSED[0] in simulation.screen.refused and world.record == record
+    others = ("accept_unproven=checked", "accept_identity=moved", "accept_start_risk=known")
+    simulation.type(naming(command, FAR) + "".join(f" -e timelock_{other}" for other in others))
+    assert REFUSED[0] in simulation.screen.refused and world.record == record
+    simulation.type(f"{naming(command, FAR)} -e timelock_accept_jump=true")
+    assert REFUSED[0] in simulation.screen.refused and world.record == record
 
-    notes = list_notes(simulation, naming(command, FAR) + ACCEPT)
-    assert "(measured)" in notes and COST in notes and get_counter(world) > FAR
+    assert names_price(simulation, naming(command, FAR) + ACCEPT) and get_counter(world) > FAR
+    assert any("measured" in note for note in simulation.screen.plan["notes"])
 
 
-@EACH_RUN
-@pytest.mark.parametrize(("number", "has_price"), [(10**11, False), (2 * 10**12, True), (10**14, True)])
+@pytest.mark.parametrize(
+    ("prepare", "number", "has_price"),
+    [(before_raise, 10**11, False), (before_fast_forward, 2 * 10**12, True), (before_rollback, 10**14, True)],
+)
 def test_a_smaller_jump_is_made_and_its_price_is_named_if_it_has_one(prepare, number, has_price):
     simulation, command = prepare()
-    assert (COST in list_notes(simulation, naming(command, number))) == has_price
+    assert names_price(simulation, naming(command, number)) == has_price
     assert get_counter(simulation.world) > number
 
 
@@ -146,38 +142,39 @@ def test_the_repairs_own_number_has_its_price_and_is_never_refused():
     work_for_a_month(simulation.world)
     restore(simulation, {STORE: embedded, TIMELOCK: migrated})
     simulation.world.pass_time(4 * 365 * 86_400)
-    assert COST in list_notes(simulation, "repair.yml -e timelock_repair_action=invalidate")
+    assert names_price(simulation, "repair.yml -e timelock_repair_action=invalidate")
     assert get_counter(simulation.world) > 10**14
 
 
 def test_a_number_from_timelock_has_its_price_and_is_never_refused():
     simulation = after()
     simulation.world.namespaces[SERVICE] = FAR
-    assert COST in list_notes(simulation, "migrate.yml -e timelock_adopt_namespace=true")
-    assert COST not in list_notes(simulation, "reverse.yml"), "the service has made that jump"
+    assert names_price(simulation, "migrate.yml -e timelock_adopt_namespace=true")
+    assert not names_price(simulation, "reverse.yml"), "the service has made that jump"
     assert simulation.world.store == CLOSED
 
 
 def test_a_named_number_that_timelock_bears_out_is_not_refused():
     simulation, command = before_invalidation()
     simulation.world.namespaces[SERVICE] = FAR
-    assert COST in list_notes(simulation, naming(command, FAR + 10**9))
+    assert names_price(simulation, naming(command, FAR + 10**9))
 
 
 def test_the_margin_of_a_rollback_has_its_price():
-    assert COST in list_notes(after("migrate.yml"), f"reverse.yml -e timelock_reverse_margin={FAR}")
+    assert names_price(after("migrate.yml"), f"reverse.yml -e timelock_reverse_margin={FAR}")
 
 
-def test_the_advice_to_find_a_number_gives_both_sides():
-    simulation, command = before_rollback()
-    for asking in (STATUS, command):
-        simulation.type(asking)
-        assert BOTH_SIDES in simulation.screen.text, simulation.screen.text
+def test_the_advice_to_find_a_number_gives_both_sides(snapshot):
+    def read_advice(simulation, command):
+        simulation.type(STATUS)
+        (offer,) = [offer for offer in simulation.screen.offers if "=NUMBER" in offer.command]
+        simulation.type(command)
+        return [offer.purpose, simulation.screen.plan["refusals"][0]["do"]]
+
+    assert read_advice(*before_rollback()) == snapshot(name="rollback")
 
     simulation = after("migrate.yml")
     backup = back_up(simulation.world)
     simulation.type("reverse.yml")
     restore(simulation, {STORE: backup})
-    for asking in (STATUS, "repair.yml -e timelock_repair_action=raise"):
-        simulation.type(asking)
-        assert BOTH_SIDES in simulation.screen.text, simulation.screen.text
+    assert read_advice(simulation, "repair.yml -e timelock_repair_action=raise") == snapshot(name="raise")

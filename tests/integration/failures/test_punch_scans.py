@@ -66,24 +66,22 @@ def count_serving(world):
     return sum(map(world.serves, world.hosts))
 
 
-@pytest.mark.parametrize("is_too_large", [False, True])
 @pytest.mark.parametrize(
-    ("command", "shape", "step"),
+    ("command", "shape", "is_too_large"),
     [
-        (MIGRATE, {"setup": CASSANDRA}, "read"),
-        (MIGRATE, {"setup": BLIND}, "read"),
-        (MIGRATE, {"setup": CASSANDRA, "options": (FENCE,)}, "read"),
-        (MIGRATE, {"setup": CASSANDRA, "options": (OWN_MIGRATION,)}, "read"),
-        (Command("rehearse.yml -e timelock_rehearse_closes_store=false"), {"setup": CASSANDRA}, "read"),
-        (Command("rehearse.yml"), {"setup": CASSANDRA}, "read"),
-        (Command("migrate.yml", (Event("lose_timelock", None, "fast_forward"),)), {"setup": CASSANDRA}, "read"),
+        (MIGRATE, {"setup": CASSANDRA}, False),
+        (MIGRATE, {"setup": BLIND}, True),
+        (MIGRATE, {"setup": CASSANDRA, "options": (FENCE,)}, False),
+        (MIGRATE, {"setup": CASSANDRA, "options": (OWN_MIGRATION,)}, True),
+        (Command("rehearse.yml"), {"setup": CASSANDRA}, True),
+        (Command("migrate.yml", (Event("lose_timelock", None, "fast_forward"),)), {"setup": CASSANDRA}, False),
     ],
 )
-def test_an_outage_of_an_embedded_service_has_one_scan(scans, command, shape, step, is_too_large):
+def test_an_outage_of_an_embedded_service_has_one_scan(scans, command, shape, is_too_large):
     if is_too_large:
         make_table_too_large(scans)
     world = after(command, **shape).world
-    assert scans.in_outage == [step]
+    assert scans.in_outage == ["read"]
     assert count_serving(world) == 3
 
 

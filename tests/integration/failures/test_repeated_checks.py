@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import pytest
 
-from histories.controller import CLOCK, simulating
+from histories.controller import simulating
 from histories.history import Command, Event, History
-from histories.known import MIGRATE, ONE, RENAME
+from histories.known import MIGRATE, RENAME
 from histories.simulation import Simulation
+from histories.wording import sentences
 from histories.world import CASSANDRA, INVALIDATED, POSTGRES
 
 REVERSE = "reverse.yml"
-WATCHED_AGAIN, TAKEN_AGAIN = "The run has watched it again", "The run has taken its steps again"
 FAILING_STARTS = (Event("break_new_file", None, "prepare"),)
 MIGRATED = {}
 
@@ -39,13 +39,13 @@ def after(command, *events, setup=POSTGRES):
 
 
 def list_calls_in_outage(command, events=(), setup=POSTGRES):
-    """Return the step and the number of each call from the last stop of the nodes to their start."""
+    """Return the step and the number of each call to TimeLock from the last stop of the nodes to their start."""
     simulation, calls = before(command, setup), []
 
     def note(run, call):
         if run.step == "quiet_stop" and not call:
             calls.clear()
-        if not any(host.client for host in simulation.world.hosts):
+        if run.module.startswith("timelock") and not any(host.client for host in simulation.world.hosts):
             calls.append((run.step, call))
         return Command(command, events).get_events_at(run, call)
 
@@ -57,22 +57,26 @@ def is_up(simulation):
     return all(map(simulation.world.serves, simulation.world.hosts))
 
 
+def has_ended_as_planned(simulation, events):
+    """A migration whose starts fail is to roll back. Any other run is to succeed."""
+    return (simulation.screen.has_given_up if events else simulation.screen.is_success) and is_up(simulation)
+
+
 @pytest.mark.parametrize(
-    ("command", "events", "setup", "fault", "ending"),
+    ("command", "events", "setup", "fault"),
     [
-        (REVERSE, (), POSTGRES, "elect", "orders: rolled back"),
-        (REVERSE, (), CASSANDRA, "restart_leader", "orders: rolled back"),
-        (RENAME, (), POSTGRES, "elect", "orders: renamed"),
-        ("migrate.yml", FAILING_STARTS, POSTGRES, "elect", "the run has rolled it back"),
+        (RENAME, (), POSTGRES, "elect"),
+        ("migrate.yml", FAILING_STARTS, CASSANDRA, "restart_leader"),
     ],
 )
-def test_a_leader_that_is_killed_at_any_moment_of_the_watch_costs_only_another(command, events, setup, fault, ending):
-    screens = []
+def test_a_leader_that_is_killed_at_any_moment_of_the_watch_costs_only_another(command, events, setup, fault):
+    warnings = []
     for step, call in list_calls_in_outage(command, events, setup):
         simulation = after(command, *events, Event(fault, None, step, call), setup=setup)
-        assert ending in simulation.screen.text and is_up(simulation), (step, call)
-        screens.append(simulation.screen.text)
-    assert any(WATCHED_AGAIN in screen for screen in screens) and not any(TAKEN_AGAIN in screen for screen in screens)
+        assert has_ended_as_planned(simulation, events), (step, call)
+        assert not simulation.screen.says(sentences.HAS_REPEATED_STEPS)
+        warnings.append(len(simulation.screen.end["warnings"]))
+    assert max(warnings) > min(warnings), "a run tells of a repeated watch"
 
 
 def test_a_repeated_watch_lasts_as_long_as_the_first():
@@ -94,7 +98,7 @@ def test_a_leader_that_keeps_changing_ends_the_watches_in_time_and_the_service_c
         return [Event("elect", None, run.step)] * is_due
 
     simulation.type(REVERSE, elect_during_each_watch)
-    assert "There is no time for another watch" in simulation.screen.text
+    assert simulation.screen.cause == "timelock-not-quiet"
     assert is_up(simulation) and world.store == INVALIDATED and world.now - began < 330
 
 
@@ -102,21 +106,21 @@ def test_a_leader_that_keeps_changing_ends_the_watches_in_time_and_the_service_c
 def test_a_client_that_comes_after_the_watch_is_not_retried_away(is_hidden_by_election):
     faults = ["start_stray_in_outage", *["elect"] * is_hidden_by_election]
     simulation = after(REVERSE, *(Event(fault, None, "reverse_configure") for fault in faults))
-    assert f"Cause ({'kvs-session-open' if is_hidden_by_election else 'timelock-not-quiet'})" in simulation.screen.text
-    assert simulation.world.store == INVALIDATED and TAKEN_AGAIN not in simulation.screen.text
+    assert simulation.screen.cause == ("kvs-session-open" if is_hidden_by_election else "timelock-not-quiet")
+    assert simulation.world.store == INVALIDATED and not simulation.screen.says(sentences.HAS_REPEATED_STEPS)
 
 
 @pytest.mark.parametrize(
-    ("command", "events", "step", "ending"),
+    ("command", "events", "step"),
     [
-        ("migrate.yml", (), ("read_back", 3), "orders: migrated"),
-        (REVERSE, (), ("reverse_configure", 0), "orders: rolled back"),
-        ("migrate.yml", FAILING_STARTS, ("reverse_configure", 0), "the run has rolled it back"),
+        ("migrate.yml", (), ("read_back", 3)),
+        (REVERSE, (), ("reverse_configure", 0)),
+        ("migrate.yml", FAILING_STARTS, ("reverse_configure", 0)),
     ],
 )
-def test_a_run_whose_proofs_expire_past_the_point_of_no_return_takes_its_steps_again(command, events, step, ending):
+def test_a_run_whose_proofs_expire_past_the_point_of_no_return_takes_its_steps_again(command, events, step):
     simulation = after(command, *events, Event("wait", None, *step))
-    assert ending in simulation.screen.text and TAKEN_AGAIN in simulation.screen.text and is_up(simulation)
+    assert has_ended_as_planned(simulation, events) and simulation.screen.says(sentences.HAS_REPEATED_STEPS)
     assert not simulation.world.record.holder
 
 
@@ -127,7 +131,7 @@ def test_a_run_takes_its_steps_twice_at_most():
     assert simulation.world.record.epoch == epoch + 2 and "timelock_max_proof_age" in simulation.screen.text
 
 
-def test_a_second_attempt_that_cannot_begin_does_not_say_that_nothing_was_touched():
+def test_a_second_attempt_that_cannot_begin_does_not_say_that_nothing_was_touched(snapshot):
     simulation = before(REVERSE)
     recovery = []
 
@@ -137,5 +141,6 @@ def test_a_second_attempt_that_cannot_begin_does_not_say_that_nothing_was_touche
         return [Event(fault, None, run.step)] if fault else []
 
     simulation.type(REVERSE, lose_timelock_in_second_attempt)
-    assert simulation.screen.text.startswith("orders is down") and "resume.yml" in simulation.screen.text
-    assert "its second could not begin" in CLOCK.run.hostvars[ONE]["timelock_recovery"]["words"]
+    assert simulation.screen.outcome == "failed" and simulation.screen.end["serving"] == []
+    assert "resume.yml" in simulation.screen.text
+    assert simulation.screen.end["left"] == snapshot

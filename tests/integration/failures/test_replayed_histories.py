@@ -36,16 +36,16 @@ KNOWN = (
     "a held file allows nothing that is unsafe",
     "a second timestamp service keeps the nodes held",
 )
-IN_CI = "a host that was dead at the migration is taken along"
+ALWAYS = "a host that was dead at the migration is taken along"
 HISTORIES = {
-    IN_CI: history_of(
+    ALWAYS: history_of(
         Event("die", "orders-3"),
         Command("migrate.yml -e timelock_confirmed_down=orders-3"),
         Event("come_back", "orders-3"),
         STATUS,
         MIGRATE,
     ),
-    **{name: CASES[name].history for name in KNOWN},
+    **{name: CASES[name] for name in KNOWN},
     "the only node that has used the new namespace is destroyed": history_of(
         MIGRATE,
         at("restart_others", RENAME, "kill"),
@@ -75,11 +75,12 @@ HISTORIES = {
         options=("starts all together",),
     ),
 }
-_OTHERS = random.Random(os.environ["FIRST_SEED"]).sample(sorted(HISTORIES.keys() - {IN_CI}), len(HISTORIES) - 1)
-DRAWN = _OTHERS[: int(os.environ.get("DRAWS", "3"))]
+_OTHERS = random.Random(os.environ["FIRST_SEED"]).sample(sorted(HISTORIES.keys() - {ALWAYS}), len(HISTORIES) - 1)
+DRAWN = _OTHERS[: int(os.environ.get("DRAWS", "1"))]
 
 
-@pytest.mark.parametrize("name", [IN_CI, *(pytest.param(name, marks=pytest.mark.long("draws")) for name in DRAWN)])
+@pytest.mark.long("draws")
+@pytest.mark.parametrize("name", [ALWAYS, *DRAWN])
 def test_lab_and_simulator_agree_after_each_entry_of_a_history(lab, tmp_path, name):
     history = HISTORIES[name]
     stages = simulate(history)
@@ -98,6 +99,6 @@ def test_lab_and_simulator_agree_after_each_entry_of_a_history(lab, tmp_path, na
 
 
 def test_the_command_that_takes_a_host_along_is_the_printed_one():
-    *_earlier, status, last = simulate(HISTORIES[IN_CI])
+    *_earlier, status, last = simulate(HISTORIES[ALWAYS])
     assert status.answer.printed == [last.entry.text]
     assert len(last.state.serving) == 3

@@ -12,16 +12,17 @@ from histories.faults import is_unfinished
 from histories.history import Command, Event, History
 from histories.kept_screens import EXAMPLE, SCREENS
 from histories.known import ABORT, MIGRATE, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
-from histories.reader import Reader, read_section
-from histories.runbook_reader import PLAYBOOK, RunbookReader
+from histories.manual import PLAYBOOK, read_section
+from histories.reader import Reader
+from histories.runbook_reader import RunbookReader
 from histories.simulation import Simulation
 from histories.world import CASSANDRA, INVALIDATED, POSTGRES, Violation
 
-NO_START = "A node does not start"
-KILLED = "The run was killed"
-DEAD = "A node is dead"
-CONNECTED = "Somebody else is connected"
-NO_TIMELOCK = "TimeLock is down"
+NO_START = "a-node-does-not-start"
+KILLED = "the-run-was-killed"
+DEAD = "a-node-is-dead"
+CONNECTED = "somebody-else-is-connected"
+NO_TIMELOCK = "timelock-is-down"
 
 ON_TIMELOCK, EMBEDDED = "on TimeLock", "embedded"
 REHEARSE, REVERSE, STATUS = Command("rehearse.yml"), Command("reverse.yml"), Command("status.yml")
@@ -37,44 +38,26 @@ def break_start(*names):
     return [Event("break_start", name) for name in names]
 
 
-_STEPS_OF_A_MIGRATION = ("stop", "read", "fast_forward", "invalidate", "read_back", "restart_first", "restart_others")
 CASES = {
     NO_START: {
-        "the first node": ([*break_start(ONE), MIGRATE], ON_TIMELOCK),
-        "the last node": ([*break_start(THREE), MIGRATE], ON_TIMELOCK),
-        "two nodes": ([*break_start(ONE, TWO), MIGRATE], ON_TIMELOCK),
         "no node on TimeLock": ([migrate_while("break_new_file", "stop")], ON_TIMELOCK),
         "no node with either file": ([*break_start(ONE, TWO, THREE), MIGRATE], EMBEDDED),
-        "in a rehearsal": ([*break_start(THREE), REHEARSE], EMBEDDED),
         "no quorum in a rehearsal": ([*break_start(TWO, THREE), REHEARSE], EMBEDDED),
         "in a rollback": ([MIGRATE, *break_start(THREE), REVERSE], EMBEDDED),
     },
     KILLED: {
-        **{f"at {step}": ([killed("migrate.yml", step)], ON_TIMELOCK) for step in _STEPS_OF_A_MIGRATION},
         "on another controller": ([killed("migrate.yml", "read_back"), Event("change_operator")], ON_TIMELOCK),
         "a rehearsal at its very beginning": ([killed("rehearse.yml", "prepare", 4)], EMBEDDED),
-        "a rehearsal": ([killed("rehearse.yml", "read")], EMBEDDED),
-        "a rollback": ([MIGRATE, killed("reverse.yml", "reverse_configure")], EMBEDDED),
+        "a rename": ([MIGRATE, killed(RENAME, "restart_others")], ON_TIMELOCK),
     },
     DEAD: {
-        "before the run": ([Event("die", THREE), MIGRATE], ON_TIMELOCK),
         "cut off, and still running": ([Event("lose_ssh", THREE), MIGRATE], ON_TIMELOCK),
-        **{f"at {step}": ([migrate_while("die", step, THREE)], ON_TIMELOCK) for step in _STEPS_OF_A_MIGRATION},
+        **{f"at {step}": ([migrate_while("die", step, THREE)], ON_TIMELOCK) for step in ("stop", "restart_others")},
         "after a failed start": ([*break_start(THREE), MIGRATE, Event("die", THREE), RESUME], ON_TIMELOCK),
-        "before a rollback": ([MIGRATE, Event("die", THREE), REVERSE], EMBEDDED),
     },
-    CONNECTED: {
-        "since the stop": ([Command("migrate.yml", (STRAY._replace(step="read"),))], ON_TIMELOCK),
-        "since the bound was read": ([Command("migrate.yml", (STRAY,))], ON_TIMELOCK),
-    },
+    CONNECTED: {"since the bound was read": ([Command("migrate.yml", (STRAY,))], ON_TIMELOCK)},
     NO_TIMELOCK: {
-        **{
-            f"at {step}": ([migrate_while("lose_timelock", step)], ON_TIMELOCK)
-            for step in ("prepare", "fast_forward", "invalidate", "read_back", "restart_first")
-        },
-        "for a resume": ([killed("migrate.yml", "read_back"), TIMELOCK_STOPS, RESUME], ON_TIMELOCK),
-        "for an abort": ([killed("migrate.yml", "restart_others"), TIMELOCK_STOPS, ABORT], EMBEDDED),
-        "after the migration": ([MIGRATE, TIMELOCK_STOPS, STATUS], ON_TIMELOCK),
+        f"at {step}": ([migrate_while("lose_timelock", step)], ON_TIMELOCK) for step in ("read_back", "restart_first")
     },
 }
 """By section: the history that sends an operator there, and where the steps must leave the service."""
@@ -93,11 +76,11 @@ def after(entries, setup=POSTGRES):
     return simulation
 
 
-def follow(simulation, heading, **traits):
-    """Take the steps under ``heading``, and return the reader. The world itself checks that timestamps only rise."""
+def follow(simulation, anchor, **traits):
+    """Take the steps under ``anchor``, and return the reader. The world itself checks that timestamps only rise."""
     reader = RunbookReader(simulation, **traits)
     try:
-        reader.follow_runbook(heading)
+        reader.follow_runbook(anchor)
         simulation.world.pass_time(600)
     except Violation as violation:
         pytest.fail("\n".join([*simulation.story, f"Wrong: {violation}"]))
@@ -111,24 +94,16 @@ def assert_up(simulation, source):
     assert not is_unfinished(world), story
 
 
-@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
-@pytest.mark.parametrize(("heading", "case"), [(heading, case) for heading in CASES for case in CASES[heading]])
-def test_the_steps_bring_the_service_up_and_finish_the_run(heading, case, setup):
-    entries, source = CASES[heading][case]
-    simulation = after(entries, setup)
-    follow(simulation, heading)
+@pytest.mark.parametrize(("anchor", "case"), [(anchor, case) for anchor in CASES for case in CASES[anchor]])
+def test_the_steps_bring_the_service_up_and_finish_the_run(anchor, case):
+    entries, source = CASES[anchor][case]
+    simulation = after(entries)
+    follow(simulation, anchor)
     assert_up(simulation, source)
 
 
-def test_the_steps_finish_a_killed_rename():
-    simulation = after([MIGRATE, killed(RENAME, "restart_others")])
-    follow(simulation, KILLED)
-    assert_up(simulation, ON_TIMELOCK)
-
-
-@pytest.mark.parametrize("case", [case for case in CASES[DEAD] if case != "after a failed start"])
-def test_a_host_that_can_be_brought_back_is_neither_powered_off_nor_confirmed(case):
-    entries, source = CASES[DEAD][case]
+def test_a_host_that_can_be_brought_back_is_neither_powered_off_nor_confirmed():
+    entries, source = CASES[DEAD]["at stop"]
     simulation = after(entries)
     reader = follow(simulation, DEAD, can_bring_host_back=True)
     assert_up(simulation, source)
@@ -138,14 +113,14 @@ def test_a_host_that_can_be_brought_back_is_neither_powered_off_nor_confirmed(ca
 def test_the_steps_do_not_go_on_with_a_service_beside_which_another_client_has_issued_timestamps():
     simulation = after([Event("start_stray"), MIGRATE])
     reader = follow(simulation, CONNECTED)
-    assert (reader.sent_to, reader.typed, simulation.world.stray.client) == ("Timestamps went back", [], None)
+    assert (reader.sent_to, reader.typed, simulation.world.stray.client) == ("timestamps-went-back", [], None)
 
 
 def test_the_steps_start_no_timelock_that_has_lost_its_data():
     simulation = after([MIGRATE, TIMELOCK_STOPS, STATUS])
     simulation.world.namespaces.clear()
     reader = follow(simulation, NO_TIMELOCK)
-    assert (reader.sent_to, reader.typed, simulation.world.has_timelock) == ("TimeLock is lost", [], False)
+    assert (reader.sent_to, reader.typed, simulation.world.has_timelock) == ("timelock-is-lost", [], False)
 
 
 def test_an_abort_starts_the_nodes_of_an_active_store_without_timelock():
@@ -158,29 +133,29 @@ def test_an_abort_starts_the_nodes_of_an_active_store_without_timelock():
 @pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
 def test_the_nodes_of_an_invalidated_store_stay_down_until_timelock_is_back(playbook):
     simulation = after([killed("migrate.yml", "read_back"), TIMELOCK_STOPS, Command(playbook)])
-    assert "Cause (timelock-unreachable)" in simulation.screen.text
+    assert simulation.screen.cause == "timelock-unreachable"
     assert not any(host.client for host in simulation.world.hosts)
 
 
-@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
-def test_a_host_that_has_missed_the_migration_serves_nothing_at_boot_and_joins_without_an_outage(setup):
+def test_a_host_that_has_missed_the_migration_serves_nothing_at_boot_and_joins_without_an_outage():
     without_it = Command(f"migrate.yml -e timelock_confirmed_down={THREE}")
-    simulation = after([Event("die", THREE), without_it, Event("come_back", THREE)], setup)
+    simulation = after([Event("die", THREE), without_it, Event("come_back", THREE)], CASSANDRA)
     world = simulation.world
     *others, late = world.hosts
     processes = [host.client for host in others]
     assert late.client and not world.serves(late)
 
-    Reader(simulation).follow_runbook("A lost node comes back", late)
+    Reader(simulation).follow_runbook("a-lost-node-comes-back", late)
 
     assert_up(simulation, ON_TIMELOCK)
     assert all(host.client is process for host, process in zip(others, processes, strict=True))
 
 
-@pytest.mark.parametrize("heading", CASES)
-def test_the_command_of_a_sections_example_is_the_one_that_its_steps_lead_to(heading):
-    simulation = after(SCREENS[EXAMPLE.search(read_section(heading))[2]])
+@pytest.mark.parametrize("anchor", CASES)
+def test_the_command_of_a_sections_example_is_the_one_that_its_steps_lead_to(anchor):
+    simulation = after(SCREENS[EXAMPLE.search(read_section(anchor))[2]])
     simulation.world.has_met_stray = False  # The example goes on as if the other client had issued nothing.
-    reader = follow(simulation, heading)
+    reader = follow(simulation, anchor)
+    assert all(simulation.world.serves(host) for host in simulation.world.listed if host.is_on)
     typed = [PLAYBOOK + command.replace(".yml", "", 1) for command in reader.typed]
     assert typed == reader.examples

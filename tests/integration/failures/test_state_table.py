@@ -6,18 +6,16 @@
 from __future__ import annotations
 
 import pickle
+import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import REFUSED, RUN_ACTIONS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_state import ServiceState
 
 from histories.controller import simulating
 from histories.history import Command, Event, History
 from histories.known import MIGRATE, RENAME, THREE, killed
-from histories.screen import Screen
 from histories.simulation import VOUCHING, Simulation
 from histories.world import SERVICE
 
@@ -43,12 +41,14 @@ HISTORIES = {
     ServiceState.UNCLEAR: [Event("die", f"{SERVICE}-{number}") for number in (1, 2, 3)],
 }
 """What brings a service into each state."""
+CELLS = {"refused": "refused", "nothing": "nothing", "left alone": "nothing"}
+"""The cell for each ``todo`` of a plan that does not act."""
 
 
 def read_table():
     """Return the page's cells by state and command."""
-    section = PAGE.read_text(encoding="utf-8").partition("## The states of a service")[2].partition("\n## ")[0]
-    lines = [line.strip("|").split("|") for line in section.splitlines() if line.startswith("|")]
+    [table] = re.findall(r"(?m)^\| `ServiceState` .*\n(?:\|.*\n)*", PAGE.read_text(encoding="utf-8"))
+    lines = [line.strip("|").split("|") for line in table.splitlines()]
     header, _rule, *rows = [[cell.strip(" `") for cell in line] for line in lines]
     return {row[0]: dict(zip(header[2:], row[2:], strict=True)) for row in rows}
 
@@ -59,31 +59,17 @@ def test_the_table_has_a_row_for_each_state_and_a_column_for_each_command():
 
 
 @pytest.mark.parametrize("state", ServiceState, ids=lambda state: state.name)
-def test_each_command_does_in_a_state_what_the_table_says(state, monkeypatch):
-    plans, states_in_planner = [], []
-    make_screen, plan_service = Screen.of, fleet.plan_service
-
-    def note_plan(run, playbook):
-        plans.append(ServicePlan.from_result(run.hostvars["localhost"]["timelock_plan"]["services"][SERVICE]))
-        return make_screen(run, playbook)
-
-    def note_state(service, findings):
-        states_in_planner.append(service.state)
-        return plan_service(service, findings)
-
+def test_each_command_does_in_a_state_what_the_table_says(state):
     row, found = read_table()[state.name], {}
     with simulating():
         simulation = Simulation(History(()))
         simulation.replay(HISTORIES[state])
-        saved = pickle.dumps(vars(simulation))
-        monkeypatch.setattr(Screen, "of", note_plan)
-        monkeypatch.setattr(fleet, "plan_service", note_state)
+        saved = pickle.dumps(simulation)
         for command in row:
-            vars(simulation).update(pickle.loads(saved))
-            states_in_planner.clear()
+            simulation = pickle.loads(saved)
             text = RENAME if command == "rename_namespace" else f"{command}.yml"
             simulation.type(text + VOUCHING if state is ServiceState.NEEDS_REPAIR else text)
-            plan = plans.pop()
-            assert (states_in_planner[0], plan.state) == (state, state), command
-            found[command] = "acts" if plan.todo in RUN_ACTIONS else "refused" if plan.todo == REFUSED else "nothing"
+            plan = simulation.screen.plan
+            assert ServicePlan.from_result(plan).state == state, command
+            found[command] = CELLS.get(plan["todo"], "acts")
     assert found == row

@@ -10,7 +10,6 @@ import pickle
 
 import pytest
 
-from failures.test_histories import as_told
 from histories.controller import simulating
 from histories.history import Command, Event, History
 from histories.known import MIGRATE, RENAME, THREE, TWO, killed
@@ -28,7 +27,10 @@ def _in_the_simulator():
 
 
 def after(*entries: Command | Event, options: tuple[str, ...] = ()) -> Simulation:
-    return as_told(History(entries, options=options))
+    simulation = Simulation(History((), options=options))
+    simulation.replay(entries)
+    assert simulation.history.entries == entries, "a part of the history was not possible"
+    return simulation
 
 
 def assert_at_rest_on(simulation: Simulation, namespace: str | None) -> None:
@@ -106,7 +108,7 @@ def test_a_rename_that_was_killed_before_it_held_a_node_is_given_up_by_one_that_
     simulation = after(MIGRATE, killed(RENAME, "prepare", 6))
     assert simulation.world.record.document["unfinished"]
     simulation.replay([Command(RENAME, (Event("lose_timelock", None, "prepare", 4),))])
-    assert "orders is up. It is not renamed." in simulation.screen.text
+    assert simulation.screen.outcome == "failed"
     assert_at_rest_on(simulation, "orders")
 
 

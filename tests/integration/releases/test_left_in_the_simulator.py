@@ -59,7 +59,16 @@ def _leave(left: dict) -> Simulation:
     return simulation
 
 
-@pytest.mark.parametrize(("version", "state"), [(version, state) for version in LEFT for state in LEFT[version]])
+def _list_cases():
+    """Yield each state of each release. CI has its oldest and its newest form."""
+    for state in dict.fromkeys(state for left in LEFT.values() for state in left):
+        versions = sorted(version for version in LEFT if state in LEFT[version])
+        for version in versions:
+            is_in_ci = version in (versions[0], versions[-1])
+            yield pytest.param(version, state, marks=() if is_in_ci else pytest.mark.long("draws"))
+
+
+@pytest.mark.parametrize(("version", "state"), list(_list_cases()))
 def test_a_service_is_resumed_aborted_or_migrated_and_goes_back_to_its_old_file(monkeypatch, version, state):
     def sources_after(playbook: str) -> set[str | None]:
         simulation.type(f"{playbook} -e {CLEANUP}=")
