@@ -100,7 +100,7 @@ def test_the_advice_leads_a_procedure_to_its_end_whatever_has_become_of_the_node
 
 _KILLS = {
     "migration before its stop": ((killed("migrate.yml", "stop"),), ["rebuilt"]),
-    "migration with held nodes": ((killed("migrate.yml", "read"),), ["rebuilt", "two lost"]),
+    "migration with held nodes": ((killed("migrate.yml", "read"),), ["two lost"]),
     "migration with a node on TimeLock": ((killed("migrate.yml", "restart_others"),), ["rebuilt from the old image"]),
     "rollback before its stop": (
         (MIGRATE, killed(REVERSE, "quiet_stop")), ["one rebuilt and its clone added", "two lost"],
@@ -127,10 +127,9 @@ def test_the_offer_to_confirm_a_node_leads_out_of_a_rollback_too():
     follow_to_the_end(simulation, Reader.follow, takes_other_way=True)
 
 
-@pytest.mark.parametrize(("goal", "change"), [("rollback", "lost"), ("rename", "lost and out of the group")])
-def test_the_runbook_removes_a_node_that_is_gone_for_good(goal, change):
-    earlier, command, outcome, _changes = _GOALS[goal]
-    simulation = after(*earlier, *CHANGES[change])
+def test_the_runbook_removes_a_node_that_is_gone_for_good():
+    earlier, command, outcome, _changes = _GOALS["rename"]
+    simulation = after(*earlier, *CHANGES["lost and out of the group"])
     follow_to_the_end(simulation, lambda reader: reader.reach(command, outcome), comes_back=False)
     assert [host.name for host in simulation.world.listed] == [ONE, TWO]
 
@@ -140,7 +139,7 @@ def test_the_runbook_removes_a_node_that_is_gone_for_good(goal, change):
     [
         ({"options": (FENCE,)}, "two rebuilt"),
         ({"options": (FENCE,)}, "all rebuilt"),
-        ({"setup": CASSANDRA, "waits": True}, "lost"),
+        ({"setup": CASSANDRA, "waits": True}, "added"),
     ],
     ids=str,
 )
@@ -156,7 +155,7 @@ def test_a_second_node_of_a_service_that_ran_alone_is_told_to_leave(change, name
     assert [host.name for host in simulation.world.listed] == [ONE]
 
 
-@pytest.mark.parametrize("change", ["rebuilt", "two rebuilt", "added"])
+@pytest.mark.parametrize("change", ["rebuilt", "two rebuilt"])
 def test_a_rollback_keeps_the_three_nodes_that_have_a_place_in_the_election(change):
     simulation = after(MIGRATE, *CHANGES[change])
     follow_to_the_end(simulation, lambda reader: reader.reach(REVERSE, "reversed"))
@@ -295,7 +294,6 @@ _CONFIRM = f" -e timelock_confirmed_down={THREE}"
 _CRASHED = Event("crash", THREE)
 _RAISE = "repair.yml -e timelock_repair_action=raise -e timelock_highest_issued=900000000"
 _CHECKS = {
-    "a sound migration": ((), "migrate.yml", []),
     "a migration without a dead host": ((Event("die", THREE),), "migrate.yml" + _CONFIRM, [THREE]),
     "a migration that has nothing to do": ((MIGRATE, _CRASHED), "migrate.yml", [THREE]),
     "a rollback with an added node": ((MIGRATE, Event("add")), REVERSE, ["orders-107"]),

@@ -43,6 +43,7 @@ from histories.world import (
 )
 
 MIGRATE, REVERSE, REPAIR = "migrate.yml", "reverse.yml", "repair.yml -e timelock_repair_action="
+MIGRATED = {}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -53,8 +54,7 @@ def _in_the_simulator():
 
 def after(*commands, **shape):
     simulation = Simulation(History((), **shape))
-    for command in commands:
-        simulation.type(command)
+    simulation.begin([Command(command) for command in commands], MIGRATED)
     return simulation
 
 

@@ -17,7 +17,21 @@ from histories.backups import NOT_CLOSING
 from histories.controller import Run, simulating
 from histories.faults import kept_file, start_from_outside
 from histories.history import Command, Event, History
-from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
+from histories.known import (
+    ABORT,
+    CASES,
+    MIGRATE,
+    MISADVISED,
+    NO_TIMELOCK,
+    ONE,
+    RENAME,
+    RESUME,
+    STRAY,
+    THREE,
+    TWO,
+    UNSAFE,
+    killed,
+)
 from histories.machine import Machine
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
@@ -62,7 +76,9 @@ def serving(simulation):
     return {host.name: host.client.configuration.namespace for host in world.hosts if world.serves(host)}
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize(
+    "name", [*UNSAFE, *(pytest.param(name, marks=pytest.mark.long("draws")) for name in MISADVISED)]
+)
 def test_a_known_history_ends_well(name):
     finding = replay(CASES[name], MIGRATED)
     assert not finding, finding.story
@@ -738,7 +754,7 @@ class _LostCounter:
 
 def test_a_failing_history_is_shrunk_and_told():
     history = History((MIGRATE, _LostCounter()))
-    padded = History((Command("rehearse.yml"), Event("reboot", TWO), *history.entries), options=(TOGETHER,))
+    padded = History((Event("reboot", TWO), *history.entries), options=(TOGETHER,))
     finding = shrink(replay(padded))
     assert (finding.history, finding.kind) == (history, WENT_BACK)
     assert re.search(f"(?s)migrate.yml.*TimeLock forgets its counter.*{WENT_BACK}", finding.story)
@@ -809,7 +825,13 @@ def test_no_node_starts_beside_a_job_that_has_left_a_sign_and_cannot_be_seen(his
     simulation = Simulation(history)
     simulation.replay(history.entries)
     assert simulation.world.has_second_service and not any(host.client for host in simulation.world.hosts)
-    simulation.happen(Event("stop_stray"))
+
+
+@pytest.mark.long("draws")
+@pytest.mark.parametrize("history", _HIDDEN_JOBS.values(), ids=_HIDDEN_JOBS)
+def test_printed_commands_bring_every_node_up_once_that_job_has_ended(history):
+    simulation = Simulation(history)
+    simulation.replay([*history.entries, Event("stop_stray")])
     simulation.recover()
     assert len(serving(simulation)) == history.nodes
 

@@ -213,14 +213,10 @@ def test_an_abort_with_a_reason_settles_a_move_for_good():
     assert follow_status(simulation) == []
 
 
-@pytest.mark.parametrize(
-    ("later", "setup"), [(["server_list.yml"], POSTGRES), (["reverse.yml", "migrate.yml"], CASSANDRA)]
-)
-def test_an_older_store_whose_timelock_was_restored_with_it_gets_the_repair_and_no_other_run(later, setup):
-    simulation = after("migrate.yml", setup=setup)
+def test_an_older_store_whose_timelock_was_restored_with_it_gets_the_repair_and_no_other_run():
+    simulation = after("migrate.yml", setup=CASSANDRA)
     backup = back_up(simulation.world)
-    for command in later:
-        simulation.type(command)
+    simulation.type("server_list.yml")
     restore(simulation, {DUMP: backup, TIMELOCK: backup})
     assert read_status(simulation).is_alarm
     assert [offer.command for offer in simulation.screen.offers] == [INVALIDATE]

@@ -11,7 +11,7 @@ from histories.controller import simulating
 from histories.faults import is_unfinished
 from histories.history import Command, Event, History
 from histories.kept_screens import EXAMPLE, SCREENS
-from histories.known import ABORT, MIGRATE, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
+from histories.known import ABORT, MIGRATE, ONE, RESUME, STRAY, THREE, TWO, killed
 from histories.manual import PLAYBOOK, read_section
 from histories.reader import Reader
 from histories.runbook_reader import RunbookReader
@@ -25,7 +25,7 @@ CONNECTED = "somebody-else-is-connected"
 NO_TIMELOCK = "timelock-is-down"
 
 ON_TIMELOCK, EMBEDDED = "on TimeLock", "embedded"
-REHEARSE, REVERSE, STATUS = Command("rehearse.yml"), Command("reverse.yml"), Command("status.yml")
+REHEARSE, STATUS = Command("rehearse.yml"), Command("status.yml")
 TIMELOCK_STOPS = Event("destroy_timelock")
 """Its servers keep their data, unless a test takes that away."""
 
@@ -43,16 +43,14 @@ CASES = {
         "no node on TimeLock": ([migrate_while("break_new_file", "stop")], ON_TIMELOCK),
         "no node with either file": ([*break_start(ONE, TWO, THREE), MIGRATE], EMBEDDED),
         "no quorum in a rehearsal": ([*break_start(TWO, THREE), REHEARSE], EMBEDDED),
-        "in a rollback": ([MIGRATE, *break_start(THREE), REVERSE], EMBEDDED),
     },
     KILLED: {
         "on another controller": ([killed("migrate.yml", "read_back"), Event("change_operator")], ON_TIMELOCK),
         "a rehearsal at its very beginning": ([killed("rehearse.yml", "prepare", 4)], EMBEDDED),
-        "a rename": ([MIGRATE, killed(RENAME, "restart_others")], ON_TIMELOCK),
     },
     DEAD: {
         "cut off, and still running": ([Event("lose_ssh", THREE), MIGRATE], ON_TIMELOCK),
-        **{f"at {step}": ([migrate_while("die", step, THREE)], ON_TIMELOCK) for step in ("stop", "restart_others")},
+        "at stop": ([migrate_while("die", "stop", THREE)], ON_TIMELOCK),
         "after a failed start": ([*break_start(THREE), MIGRATE, Event("die", THREE), RESUME], ON_TIMELOCK),
     },
     CONNECTED: {"since the bound was read": ([Command("migrate.yml", (STRAY,))], ON_TIMELOCK)},

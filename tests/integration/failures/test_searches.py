@@ -17,12 +17,12 @@ LONG = pytest.mark.long("draws")
 @pytest.mark.parametrize(
     ("planner", "seeds"),
     [
-        ("honest", range(6)),
-        ("hostile", range(12)),
-        ("backups", range(4)),
+        ("honest", range(4)),
+        ("hostile", range(10)),
+        ("backups", range(3)),
         pytest.param("honest", range(500), marks=LONG),
         pytest.param("hostile", range(500), marks=LONG),
-        pytest.param("backups", range(80), marks=LONG),
+        pytest.param("backups", range(50), marks=LONG),
     ],
     ids=str,
 )

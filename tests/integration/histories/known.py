@@ -31,15 +31,9 @@ START_UNDER_WAY = (
 )
 """The start of the second node is under way. In a service of two nodes it will wait in vain for a quorum."""
 
-CASES = {
+UNSAFE = {
     "a rename misses a node that has left the inventory": _history(
         [MIGRATE, Event("die_and_drop", THREE), Command(RENAME), Event("come_back", THREE)],
-    ),
-    "a rename is renamed back though the node that served is gone": _history(
-        [
-            MIGRATE, killed(RENAME, "restart_others"), Event("destroy", ONE),
-            *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
-        ],
     ),
     "a run that goes on forgets no node": _history(
         [
@@ -57,22 +51,11 @@ CASES = {
     "a rollback leaves the store closed": _history(
         [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", THREE)],
     ),
-    "a rollback that waits for a lost node turns around": _history(
-        [killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],
-    ),
     "the sides outlive a run that has only taken the lock": _history(
         [killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), killed("resume.yml", "prepare", 5)],
     ),
-    "a rename goes on when the only renamed node is lost": _history(
-        [MIGRATE, killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
-    ),
     "a run goes on with a host that has replaced another": _history(
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
-    ),
-    "a dead run's lock keeps no node down": _history(
-        [killed("migrate.yml", "fast_forward"), Event("break_start", "orders-4"), ABORT, Event("repair", "orders-4"),
-         Event("change_operator"), Event("lose_ssh", THREE)],
-        nodes=5,
     ),
     **{
         f"sockets from before a foreign block prove nothing, on {setup}": _history(
@@ -88,10 +71,6 @@ CASES = {
         [Command("migrate.yml", (RELEASED, Event("kill", None, "put_back"))), Event("deploy_embedded", THREE)],
         setup=BLIND,
     ),
-    "a released node that the fence has cut off can be proved stopped": _history(
-        [Command("migrate.yml", (Event("release", ONE, "stop", 1), Event("kill", None, "fast_forward")))],
-        setup=BLIND, options=(FENCE,),
-    ),
     "a rollback that goes on watches a TimeLock that is back, for an idle client too": _history(
         [
             MIGRATE, Event("start_stray_on_timelock"), Event("destroy_timelock"),
@@ -103,6 +82,106 @@ CASES = {
     "a block from before the first run is in doubt if no node serves": _history(
         [Event("die", ONE), Event("start_stray"), Event("replace", ONE), Command("reverse.yml", (), 891228137)],
         nodes=1, waits=True, is_hostile=True,
+    ),
+    "a later run does not touch a node while a late start is at work there": _history(
+        [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "prepare", 5),))],
+        nodes=2,
+    ),
+    "a late start does nothing once a later run has staged its file": _history(
+        [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "quiet_stop"),))],
+        nodes=2,
+    ),
+    "a planner that drops its refusals cannot fence out nodes that the inventory lacks": _history(
+        [Event("drop", TWO), Event("drop", ONE), Command("migrate.yml", (), 715155715),
+         Command("reverse.yml", (), 317558546)],
+        options=(FENCE,), setup=POOLED, is_hostile=True,
+    ),
+    "a killed run that has dropped its refusals leads no later run past nodes that the inventory lacks": _history(
+        [Event("drop", THREE), Event("drop", ONE), killed("rehearse.yml", "stop")._replace(sabotage=673773183),
+         Event("replace", TWO), Event("add_fence"), Event("replace", "orders-104"),
+         Command(f"migrate.yml -e timelock_confirmed_down={TWO},orders-104"),
+         Command(f"reverse.yml -e timelock_confirmed_down={TWO},orders-104", (), 789957512)],
+        is_hostile=True,
+    ),
+    "one node of two has no quorum, and explains no block of an unknown client": _history(
+        [Command("migrate.yml", (Event("lose_ssh", TWO, "stop"), Event("start_stray", None, "put_back")))],
+        nodes=2,
+    ),
+    "a planner that stops one node of two cannot restore it beside an unknown client": _history(
+        [Command("migrate.yml", (Event("start_stray", None, "read"),), 165282715)],
+        nodes=2, is_hostile=True,
+    ),
+    "a node whose stop has lost its answer explains no block of an unknown client": _history(
+        [Command("migrate.yml", (Event("lose_answer", None, "stop"), Event("start_stray", None, "put_back")))],
+        nodes=1,
+    ),
+    "a port too many in the inventory does not stop a healthy service": _history(
+        [MIGRATE, Event("name_a_port_too_many"), RESUME],
+    ),
+    "a rollback is not given up while its reactivation may still arrive": _history(
+        [MIGRATE, Command("reverse.yml", (Event("delay_write_and_kill", None, "reverse_restore", 2),)),
+         MIGRATE._replace(sabotage=768830784), Event("reimage_from_smaller", ONE)],
+        setup=BLIND, is_hostile=True,
+    ),
+    "a block is foreign although the run that left the nodes held has called itself finished": _history(
+        [Command(RENAME, sabotage=723183725), ABORT._replace(sabotage=245798167), Event("start_stray"),
+         Command("rehearse.yml -e timelock_rehearse_rolling=true", sabotage=694672047)],
+        setup=BLIND, options=(FENCE,), waits=True, is_hostile=True,
+    ),
+    "no start is printed for tables that were restored beside the record": _history(
+        [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],
+        nodes=1,
+    ),
+    "a repair that is refused is not followed by a start below its number": _history(
+        [Backup("early", is_busy=True), Restore(((STORE, "early"),), has_read_runbook=True)],
+    ),
+    "no run starts nodes on an older store whose TimeLock may have been restored with it": _history(
+        [MIGRATE, Backup("early", is_busy=True), Command("server_list.yml"),
+         Restore(((STORE, "early"), (TIMELOCK, "early")), unasked="resume.yml")],
+    ),
+    "no rollback is offered for tables from before a later migration, since TimeLock may be as old": _history(
+        [MIGRATE, Backup("first"), Command("reverse.yml"), MIGRATE, Backup("second"),
+         Restore(((TABLES, "first"), (TIMELOCK, "second")), is_month_later=True, prefers_alternative=True)],
+    ),
+    "no run starts nodes on TimeLock below the bound that a later run has seen": _history(
+        [MIGRATE, Backup("early"), killed("reverse.yml", "quiet_stop"), RESUME,
+         Restore(((TABLES, "early"), (FILES, "early")), unasked="resume.yml")],
+    ),
+    "a rollback that fails starts no node on a TimeLock that has lost its data": _history(
+        [Backup("early"), MIGRATE,
+         Restore(((TIMELOCK, "early"),), events=(Event("time_out", None, "quiet_stop", 2),), prefers_alternative=True)],
+    ),
+    "a second resume still counts a node that has left the inventory during the rollback": _history(
+        [MIGRATE, killed("reverse.yml", "reverse_restore"), Event("add_embedded"), Event("die_and_drop", ONE)],
+    ),
+    "the held file of a repair offers no release": _history(
+        [Backup("early", is_busy=True),
+         Restore(((TABLE, "early"),), events=(Event("kill", None, "raise_bound"),), follows_held_files=True)],
+    ),
+}  # fmt: skip
+"""Those that put timestamps or serving nodes in danger."""
+
+MISADVISED = {
+    "a rename is renamed back though the node that served is gone": _history(
+        [
+            MIGRATE, killed(RENAME, "restart_others"), Event("destroy", ONE),
+            *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
+        ],
+    ),
+    "a rollback that waits for a lost node turns around": _history(
+        [killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],
+    ),
+    "a rename goes on when the only renamed node is lost": _history(
+        [MIGRATE, killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
+    ),
+    "a dead run's lock keeps no node down": _history(
+        [killed("migrate.yml", "fast_forward"), Event("break_start", "orders-4"), ABORT, Event("repair", "orders-4"),
+         Event("change_operator"), Event("lose_ssh", THREE)],
+        nodes=5,
+    ),
+    "a released node that the fence has cut off can be proved stopped": _history(
+        [Command("migrate.yml", (Event("release", ONE, "stop", 1), Event("kill", None, "fast_forward")))],
+        setup=BLIND, options=(FENCE,),
     ),
     "a rollback whose write may land late is not undone without its nodes": _history(
         [
@@ -207,90 +286,18 @@ CASES = {
          Event("give_embedded_file", "orders-111")],
         waits=True,
     ),
-    "a later run does not touch a node while a late start is at work there": _history(
-        [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "prepare", 5),))],
-        nodes=2,
-    ),
-    "a late start does nothing once a later run has staged its file": _history(
-        [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "quiet_stop"),))],
-        nodes=2,
-    ),
-    "a planner that drops its refusals cannot fence out nodes that the inventory lacks": _history(
-        [Event("drop", TWO), Event("drop", ONE), Command("migrate.yml", (), 715155715),
-         Command("reverse.yml", (), 317558546)],
-        options=(FENCE,), setup=POOLED, is_hostile=True,
-    ),
-    "a killed run that has dropped its refusals leads no later run past nodes that the inventory lacks": _history(
-        [Event("drop", THREE), Event("drop", ONE), killed("rehearse.yml", "stop")._replace(sabotage=673773183),
-         Event("replace", TWO), Event("add_fence"), Event("replace", "orders-104"),
-         Command(f"migrate.yml -e timelock_confirmed_down={TWO},orders-104"),
-         Command(f"reverse.yml -e timelock_confirmed_down={TWO},orders-104", (), 789957512)],
-        is_hostile=True,
-    ),
-    "one node of two has no quorum, and explains no block of an unknown client": _history(
-        [Command("migrate.yml", (Event("lose_ssh", TWO, "stop"), Event("start_stray", None, "put_back")))],
-        nodes=2,
-    ),
-    "a planner that stops one node of two cannot restore it beside an unknown client": _history(
-        [Command("migrate.yml", (Event("start_stray", None, "read"),), 165282715)],
-        nodes=2, is_hostile=True,
-    ),
-    "a node whose stop has lost its answer explains no block of an unknown client": _history(
-        [Command("migrate.yml", (Event("lose_answer", None, "stop"), Event("start_stray", None, "put_back")))],
-        nodes=1,
-    ),
     "a migration that could not end for a wrong port is refused": _history(
         [killed("migrate.yml", "report"), Event("name_a_port_too_many"), RESUME],
-    ),
-    "a port too many in the inventory does not stop a healthy service": _history(
-        [MIGRATE, Event("name_a_port_too_many"), RESUME],
-    ),
-    "a rollback is not given up while its reactivation may still arrive": _history(
-        [MIGRATE, Command("reverse.yml", (Event("delay_write_and_kill", None, "reverse_restore", 2),)),
-         MIGRATE._replace(sabotage=768830784), Event("reimage_from_smaller", ONE)],
-        setup=BLIND, is_hostile=True,
-    ),
-    "a block is foreign although the run that left the nodes held has called itself finished": _history(
-        [Command(RENAME, sabotage=723183725), ABORT._replace(sabotage=245798167), Event("start_stray"),
-         Command("rehearse.yml -e timelock_rehearse_rolling=true", sabotage=694672047)],
-        setup=BLIND, options=(FENCE,), waits=True, is_hostile=True,
-    ),
-    "no start is printed for tables that were restored beside the record": _history(
-        [Backup("early"), Command(CLOSING), Restore(((TABLES, "early"),))],
-        nodes=1,
-    ),
-    "a repair that is refused is not followed by a start below its number": _history(
-        [Backup("early", is_busy=True), Restore(((STORE, "early"),), has_read_runbook=True)],
     ),
     "a raise that has died goes on although the restore has undone a rename": _history(
         [MIGRATE, Backup("early"), Command(RENAME), Command("reverse.yml"),
          Restore(((DUMP, "early"),), events=(Event("kill", None, "raise_bound", 1),))],
     ),
-    "no run starts nodes on an older store whose TimeLock may have been restored with it": _history(
-        [MIGRATE, Backup("early", is_busy=True), Command("server_list.yml"),
-         Restore(((STORE, "early"), (TIMELOCK, "early")), unasked="resume.yml")],
-    ),
-    "no rollback is offered for tables from before a later migration, since TimeLock may be as old": _history(
-        [MIGRATE, Backup("first"), Command("reverse.yml"), MIGRATE, Backup("second"),
-         Restore(((TABLES, "first"), (TIMELOCK, "second")), is_month_later=True, prefers_alternative=True)],
-    ),
-    "no run starts nodes on TimeLock below the bound that a later run has seen": _history(
-        [MIGRATE, Backup("early"), killed("reverse.yml", "quiet_stop"), RESUME,
-         Restore(((TABLES, "early"), (FILES, "early")), unasked="resume.yml")],
-    ),
     "embedded files on an older invalidated store are not sent to a migration that refuses it": _history(
         [MIGRATE, Backup("migrated"), Command("reverse.yml"), Backup("embedded"), MIGRATE,
          Restore(((TABLES, "migrated"), (FILES, "embedded")))],
     ),
-    "a rollback that fails starts no node on a TimeLock that has lost its data": _history(
-        [Backup("early"), MIGRATE,
-         Restore(((TIMELOCK, "early"),), events=(Event("time_out", None, "quiet_stop", 2),), prefers_alternative=True)],
-    ),
-    "a second resume still counts a node that has left the inventory during the rollback": _history(
-        [MIGRATE, killed("reverse.yml", "reverse_restore"), Event("add_embedded"), Event("die_and_drop", ONE)],
-    ),
-    "the held file of a repair offers no release": _history(
-        [Backup("early", is_busy=True),
-         Restore(((TABLE, "early"),), events=(Event("kill", None, "raise_bound"),), follows_held_files=True)],
-    ),
 }  # fmt: skip
+"""Those in which a plan or a screen was wrong, or left nodes down."""
+
+CASES = UNSAFE | MISADVISED

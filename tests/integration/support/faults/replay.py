@@ -29,7 +29,7 @@ from support.fleets.fleet import Fleet, Run, requests_of, wait_for
 
 HELD, EMBEDDED = "held", "embedded"
 _STORE_BY_COLUMNS = {(by_hand.LIVE,): OPEN, (by_hand.LIVE, by_hand.BACKUP): CLOSED, (by_hand.BACKUP,): INVALIDATED}
-_PRINTED = re.compile(r"(?m)(?:^ *|: )((?:(?:\w+=\S+ )*ansible-playbook -i \S+ \S*/)?\w+\.yml(?: -.*)?)$")
+_PRINTED = re.compile(r"(?m)(?:^ *|: )((?:.*\bansible-playbook -i \S+ \S*/)?\w+\.yml(?: -.*)?)$")
 
 
 class State(NamedTuple):
