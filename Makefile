@@ -59,8 +59,8 @@ docs: $(VENV)/dev ## build the documentation site in .build/docs/html, and check
 histories: $(VENV)/test ## simulate random sequences of runs and faults (COUNT=500, FROM=SEED, PLANNER=hostile or backups)
 	@$(RUN) histories $(COUNT:%=--count %) $(FROM:%=--from %) $(PLANNER:%=--planner %)
 
-mutants: $(VENV)/test ## put known faults into the code, one by one, and check that the tests find each
-	@$(RUN) histories.mutants
+mutants: $(VENV)/test ## put known faults into the code, one by one, and check that each is found (ONLY=PATTERN)
+	@$(RUN) mutants $(ONLY)
 
 build: $(VENV)/demo ## build the collection's tarball in build/
 	ansible-galaxy collection build --force --output-path build

@@ -17,6 +17,7 @@ from typing import NamedTuple
 from .controller import MACHINE, Killed
 from .product import Unsettled
 from .servers import Cassandra
+from .wording import sentences
 from .world import (
     ACCEPTS_FAILOVER,
     BLOCK,
@@ -504,7 +505,7 @@ def change_migration(world, _host, _run):
 
 # People, and their tools.
 
-_BY_HAND = re.compile(r"only if you are sure of every line:(.*)\n#   mv (\S+) \S+ && rm (\S+)", re.DOTALL)
+_BY_HAND = re.compile(r"\A(.*)\n#   mv (\S+) \S+ && rm (\S+)", re.DOTALL)
 
 
 def _may_be_released(world, host, run):
@@ -516,11 +517,12 @@ def _may_be_released(world, host, run):
     is_at_rest = not (run or any(other.client for other in world.hosts))
     namespaces = [own.namespace for other in world.hosts if (own := parse(other.content))]
     conditions = {
-        "The store is active": world.store != INVALIDATED,
-        "Every node is stopped": is_at_rest or not document.get("own_migration"),  # Else less is asked, to search more.
-        "no other AtlasDB client": not world.has_second_service,
-        "log in to every node": all(other.is_reachable and other.is_listed for other in world.hosts),
-        "No node has a block timelock": not (kept.namespace or any(namespaces)),
+        sentences.STORE_IS_ACTIVE: world.store != INVALIDATED,
+        # Unless a client may migrate the store itself, running nodes are let pass, to search more.
+        sentences.NO_CLIENT_RUNS: (is_at_rest or not document.get("own_migration")) and not world.has_second_service,
+        sentences.ALL_NODES_ARE_KNOWN: all(other.is_reachable and other.is_listed for other in world.hosts),
+        sentences.NO_FILE_IS_FOR_TIMELOCK: not (kept.namespace or any(namespaces)),
+        # Only the held files of earlier releases have this line.
         "has its new namespace yet": is_unfinished(world) and document.get("rename_to") not in namespaces,
     }
     return all(is_true for words, is_true in conditions.items() if words in offer[1])

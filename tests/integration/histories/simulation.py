@@ -17,7 +17,9 @@ from .controller import Killed, Run
 from .faults import FAULTS
 from .history import Command, Event
 from .hostile import HostileRun, UnadvisedRun
+from .product import disk
 from .screen import Screen, check_words
+from .wording import CODES, find_nodes, says, sentences
 from .world import (
     ACCEPTS_FAILOVER,
     BLIND,
@@ -38,11 +40,20 @@ VOUCHING = " -e timelock_accept_unproven=checked"
 VOUCHING_FOR_RENAME = " -e timelock_accept_old_namespace=deleted"
 _REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|accept_old_namespace|take_over_run)=)(\S+)")
 _ADVICE_TO_RETIRE = (
-    "Keep one node|keep it down and out|Shut .* down for good|Do not start a node that stays held"
-)
-_ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
-_ADVICE_BEFORE_ANY_COMMAND = "It stays held|On the host of|Correct atlasdb_service_ports"
-_ADVICE_TO_REPEAT = "Nothing needs fixing|If that happens in the next run too|Try again|nobody releases the node"
+    sentences.KEEP_ONE_NODE, sentences.KEEP_OUT_UNTIL_MIGRATED, sentences.RETIRE, sentences.RETIRE_HELD_NODE,
+    sentences.RETIRE_OR_CHANGE_BLOCKS, CODES["reverse-multi-node"],
+)  # fmt: skip
+_ADVICE_TO_GIVE_FILE = (
+    sentences.COPY_EMBEDDED_FILES, sentences.COPY_FILES, sentences.COPY_FILES_OF_ANY, sentences.COPY_LOGIN,
+    sentences.COPY_LOGIN_TO, sentences.GIVE_EMBEDDED_FILES, sentences.GIVE_NAMESPACE,
+)  # fmt: skip
+_ADVICE_TO_STOP = (
+    sentences.STOP_NOW, sentences.STOP_IF_RUNNING, CODES["config-mixed-active"], CODES["node-on-old-service"],
+    CODES["store-copied"],
+)  # fmt: skip
+_ADVICE_TO_START = (sentences.BRING_INTO_SERVICE, CODES["node-unhealthy-before"])
+_ADVICE_TO_REPEAT = (sentences.REPEAT_CHECK, sentences.REPEAT_WITHOUT_RELEASE)
+_CODES_OF_ALL_NODES = ("migration-by-hand", "store-reactivated")
 _READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
@@ -205,14 +216,13 @@ class Simulation:
         self._check_no_repetition_is_left(text)
         if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):
             raise Violation(f"a printed command is refused: {self.screen.refused[0]}")
-        cause = re.search(r"Cause \((.*?)\)", self.screen.text)
-        is_unforeseen = cause and not (self.screen.refused or cause[1] in self.screen.foreseen)
+        cause = self.screen.cause
+        is_unforeseen = cause and not (self.screen.refused or cause in self.screen.foreseen)
         if is_unforeseen and is_sound and not self.history.entries[-1].events:
-            raise Violation(f"a run that its plan has accepted fails without any fault: {cause[1]}")
-        ended = re.match(r"orders: (started|restored)\b", self.screen.text)
+            raise Violation(f"a run that its plan has accepted fails without any fault: {cause}")
         if not self.history.entries[-1].events and any(host.client is not client for host, client in serving):
-            if ended:
-                raise Violation(f"a node that served was restarted, though the service was only {ended[1]}")
+            if self.screen.outcome in ("started", "put back"):
+                raise Violation(f"a node that served was restarted by a run whose outcome is {self.screen.outcome}")
             if any(offer.command == text and offer.stops_no_node for offer in shown.offers):
                 raise Violation("a printed command stops a node that served, and did not say so")
         if was_typed and shown.refused and not self.screen.refused:
@@ -221,12 +231,13 @@ class Simulation:
     def _check_no_repetition_is_left(self, text):
         """Raise Violation if a run has left its service down, only advises to repeat it, and has not done so itself."""
         is_ended_run = not (self.screen.refused or text.startswith(_READ_ONLY))
-        has_repeated = "The run has taken its steps again" in self.screen.text
+        has_repeated = self.screen.says(sentences.HAS_REPEATED_STEPS)
         # A node that somebody has released by hand may be left to a start by hand.
         offers_run = any(offer.is_a_run for offer in self.screen.offers[:1])
-        advice = offers_run and re.search(_ADVICE_TO_REPEAT, self.screen.text)
+        is_outdated = self.screen.cause == "plan-stale" or "timelock_max_proof_age" in self.screen.text
+        advice = offers_run and (is_outdated or self.screen.says(*_ADVICE_TO_REPEAT))
         if is_ended_run and advice and not has_repeated and self._missing() and not self._count_serving():
-            raise Violation(f"a run ends with its service down, and only advises to repeat it: {advice[0]}")
+            raise Violation(f"a run ends with its service down, and only advises to repeat it: {self.screen.cause}")
 
     @property
     def _are_words_judged(self):
@@ -285,7 +296,8 @@ class Simulation:
         refusals = [refusal for step, refusal in run.refused_by_gate if step != "put_back"]
         if refusals and self._are_words_judged and not self.history.entries[-1].events:
             raise Violation(f"the gate refuses what the plan has accepted: {refusals[0].code}", refusals[0].found)
-        if re.search("^orders: rolled back, final bound|not migrated: the run has rolled it back", screen.text):
+        has_given_up_migration = screen.has_given_up and screen.plan["todo"] == "migrate"
+        if has_given_up_migration or (screen.outcome == "reversed" and screen.is_success and screen.end["ts"]):
             world.is_rolled_back = OPENS_STORE not in world.options
         return screen
 
@@ -355,7 +367,7 @@ class Simulation:
         full = list(self.world.hosts) if full and not self._has_majority() else full
         before, typed = self._follow_status()
         if missing := [host for host in self._missing() if host not in full]:
-            cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
+            cause = " ".join(sorted({advice.code for advice in self.screen.advice}))
             raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
         if self._list_down() or _count_confirmations(typed):
             self._check_no_command_is_better(before, typed)
@@ -421,7 +433,8 @@ class Simulation:
                 continue
             offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
             ready = [offer for offer in offers if not offer.needs_a_fix]
-            if (not ready or re.search(_ADVICE_BEFORE_ANY_COMMAND, self.screen.text)) and self.follow_advice():
+            comes_first = self.screen.says(sentences.STAYS_HELD) or "atlasdb_service_ports" in self.screen.text
+            if (not ready or comes_first or self._list_printed_starts()) and self.follow_advice():
                 continue
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break
@@ -434,14 +447,18 @@ class Simulation:
             needed = len(typed) if self._count_serving() > serving else needed
         return before or pickle.dumps(self), typed[:needed]
 
+    def _list_printed_starts(self):
+        return [name for offer in self.screen.offers for name in offer.starts]
+
     def _start_nodes_beside_dead_ones(self):
         """Confirm the dead hosts for which the status withholds a start, and return whether it has then offered one."""
-        unknown = re.findall(r"(orders-\d+) may take timestamps from", self.screen.text)
+        found = " ".join(advice.found for advice in self.screen.advice if says(advice.do, sentences.CONFIRM_DEAD_HOST))
+        unknown = find_nodes(found)
         dead = sorted({host.name for host in self.world.listed if host.name in unknown and not host.is_on})
-        if not dead or "check the status again with its name" not in self.screen.text:
+        if not dead:
             return False
         self.type(f"status.yml -e timelock_confirmed_down={','.join(dead)}")
-        if re.search("On the host of|Bring the node into service first", self.screen.text):
+        if self._list_printed_starts() or self.screen.says(*_ADVICE_TO_START):
             return self.follow_advice()
         self.type("status.yml")
         return False
@@ -450,33 +467,51 @@ class Simulation:
         """Stop the clients out of reach that the run has refused, and return whether there were any."""
         unread = [host for host in self.world.connected if not (host.is_listed and host.is_reachable)]
         # The operator has to search for a client that is not named.
-        is_nameless = re.search("timelock-not-quiet|stop any job|clients behind the pooler were not", self.screen.text)
-        named = [host for host in unread if is_nameless or f" from 127.0.1.{host.number} " in self.screen.text]
+        text = self.screen.text
+        is_nameless = "timelock-not-quiet" in text or self.screen.says(sentences.POOLER_CLIENTS_UNCHECKED)
+        is_nameless = is_nameless or self._asks_to_find_client()
+        named = [host for host in unread if is_nameless or re.search(rf"(?<!/)127\.0\.1\.{host.number}\b", text)]
         for host in named:
             self.happen(Event("stop_stray") if host is self.world.stray else Event("crash", host.name))
         return bool(named)
 
+    def _asks_to_find_client(self):
+        """Return whether the screen's advice makes up a name for a client whose address it does not know."""
+        return any(f"{SERVICE}-client-" in advice.do for advice in self.screen.advice)
+
+    def _asks_to_vouch_for_store_host(self):
+        asked = [advice.do for advice in self.screen.advice if "timelock_confirmed_down" in advice.do]
+        asked += [offer.purpose for offer in self.screen.offers]
+        return any(host.name in words for host in self.world.store_hosts for words in asked)
+
     def follow_advice(self):
         """Do by hand what the status says, and return whether there was something."""
         text, told = self.screen.text, len(self.story)
-        if re.search("Stop that client now|stop any job|a client of this service, stop it", text):
+        is_unnamed = self._asks_to_find_client()
+        if is_unnamed or says(text, CODES["second-timestamp-service"], CODES["kvs-session-open"]):
             self._stop_unread_clients()
-        if re.search("stop any (job|that is)|or has no client of the service", text):  # Its address is not named.
+        if is_unnamed or says(text, sentences.RULE_OUT_CLIENT) or self._asks_to_vouch_for_store_host():
             self.happen(Event("stop_stray"))
-        if re.search(_ADVICE_TO_RETIRE, text):
+        if says(text, *_ADVICE_TO_RETIRE):
             for host in (host for host in self.world.listed if host.number > self.world.size):
                 self.happen(Event("retire", host.name))
         if "atlasdb_service_ports" in text:
             self.happen(Event("correct_ports"))
         if "kvs-identity" in text:
             self.happen(Event("accept_failover"))
-        if "unset atlasdb_kvs_new_login" in text:
+        if says(text, sentences.GIVE_UP_FENCE):
             self.happen(Event("remove_fence"))
         for host in (host for host in self.world.listed if host.is_reachable):
-            said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b|All nodes of", line))
-            if remedy := self._remedy(host, said):
+            if remedy := self._remedy(host, self._gather_lines_on(host)):
                 self.happen(Event(remedy, host.name))
         return len(self.story) > told
+
+    def _gather_lines_on(self, host):
+        """Return the screen's lines that name the ``host``, or are about all nodes."""
+        of_all = [one.found for one in self.screen.advice if one.code in _CODES_OF_ALL_NODES]
+        of_all = [found for found in of_all if not find_nodes(found)]
+        lines = self.screen.text.splitlines()
+        return " ".join(line for line in lines if host.name in find_nodes(line) or any(one in line for one in of_all))
 
     def _remedy(self, host, said):
         """Return what the operator does to a node of which the status has ``said`` this.
@@ -485,24 +520,28 @@ class Simulation:
         """
         # To take a node along that was changed from outside, a run may have to hold all others.
         is_any_in_doubt = any(other.is_in_doubt for other in self.world.hosts)
-        if "Free space" in said and (host.client or host.has_foreign_file) and is_any_in_doubt:
+        if says(said, disk.FREE_SPACE) and (host.client or host.has_foreign_file) and is_any_in_doubt:
             return "repair"
-        if "copy the kept file over it" in said:
+        if says(said, sentences.RESTORE_KEPT_FILE):
             return "give_kept_file"
-        if "Write the old login" in said and "add the leader block" not in said:
+        if says(said, sentences.WRITE_OLD_LOGIN) and not says(said, sentences.ADD_KEPT_LEADER_BLOCK):
             return "give_old_login"
-        if "no copy of the configuration file" in said:
+        if "config-missing" in said or says(said, sentences.STAYS_HELD):
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
-        is_outvoted = re.search("differ in (namespace|mode|leader_count)", said) and is_any_in_doubt
+        differs = "config-nodes-disagree" in said and re.search(r"\b(namespace|mode|leader_count)\b", said)
+        is_outvoted = differs and is_any_in_doubt
         is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted or is_outvoted
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
-        is_asked_for = re.search(_ADVICE_TO_GIVE_FILE, said)
+        is_asked_for = says(said, *_ADVICE_TO_GIVE_FILE)
         if (is_stale and own != right and is_blamed) or is_asked_for:
             return "repair" if host.has_full_disk else "give_right_file"
-        is_suspect = not self.world.stray.client and re.search(rf"If you find none, stop [^.]*{host.name}\b", said)
-        is_to_stop = is_suspect or re.search("Stop (that node|it) now|Stop the (service|node if it runs)", said)
+        # The advice to stop an unknown client names the nodes that may be that client.
+        of_client = [one.do for one in self.screen.advice if says(one.do, CODES["second-timestamp-service"])]
+        is_suspect = not self.world.stray.client and host.name in find_nodes(" ".join(of_client))
+        is_to_stop = is_suspect or says(said, *_ADVICE_TO_STOP)
         if is_to_stop and host.client:
             return "crash"
-        is_alone = "none of them is an AtlasDB client" in said and not self.world.stray.client
-        return "start" if is_alone or re.search("On the host of|Bring the node into service first", said) else None
+        is_alone = says(said, sentences.RULE_OUT_CLIENT) and not self.world.stray.client
+        is_to_start = host.name in self._list_printed_starts() or says(said, *_ADVICE_TO_START)
+        return "start" if is_alone or is_to_start else None

@@ -35,7 +35,6 @@ KNOW_THE_PRODUCT = {
     "product.py",
     "wording.py",  # The ids of the advice.
     "hostile.py",
-    "mutants.py",
     "screen.py",
     "kept_screens.py",  # It judges nothing, and needs a real journal for the screens of the manual.
 }

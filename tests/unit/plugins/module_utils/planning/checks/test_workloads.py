@@ -147,19 +147,24 @@ def test_of_a_secret_only_the_changed_lines_are_shown():
     assert diff_to_show(diff, {"workload": {"is_secret": True}}) == diff.replace(" licence: abc\n", "")
 
 
-def on_cassandra(kind, *addresses, **settings):
-    """Code and advice of each refusal, if Cassandra's hosts show connections from these addresses."""
+def plan_on_cassandra(kind, *addresses, **settings):
+    """The plan, if Cassandra's hosts show connections from these addresses."""
     view = {"kind": kind, "addresses": ["10.0.9.9"], "ports": [9042, 9160], "hosts": [], "unseen": []}
     sessions = [{"user": "", "application": "", "address": one, "port": 1, "at": "10.0.9.9:9160"} for one in addresses]
     node = workload()
     node["look"]["config"]["shared"].update(store="cassandra", leader_count=3)
-    plan = fleets.orders([node], fleets.store(view=view, sessions=sessions), playing=["orders-1"], **settings)
-    return {one["code"]: one["do"] for one in plan["refusals"]}
+    return fleets.orders([node], fleets.store(view=view, sessions=sessions), playing=["orders-1"], **settings)
+
+
+def on_cassandra(*connections, **settings):
+    """Code and advice of each refusal of that plan."""
+    return {one["code"]: one["do"] for one in plan_on_cassandra(*connections, **settings)["refusals"]}
 
 
 def test_on_cassandra_a_workload_needs_its_hosts_or_a_fence():
     ((code, do),) = on_cassandra("nodes").items()
     assert code == "proof-missing" and "cassandra_nodes" in do and "atlasdb_kvs_new_login" in do
+    assert plan_on_cassandra("nodes")["sessions_seen"] == []
 
 
 def test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else():
