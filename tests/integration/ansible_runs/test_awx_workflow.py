@@ -79,6 +79,7 @@ def graph(awx: Awx) -> dict:
     }
 
 
+@pytest.mark.long("faults")
 def test_the_workflow_follows_its_plan_and_nothing_is_written_without_need(awx, make, tmp_path):
     run = make("abcdef", "--check")
     assert run.ok and run.changed and awx.writes == 0, run.tail

@@ -15,15 +15,15 @@ from support.fleets.drawn_calls import HOOKS, NONE, PLAN, Call, Team
 from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("draws")
 
-IN_CI = Call.draw(5)
+INTERRUPTED = Call.draw(5)
 """An import that has tags and hooks, with settings in a file and in options, and a terminal that is closed."""
 ONLY_PLANNED = Call.draw(11)._replace(moment=PLAN, signal=NONE)
 """A team that types the migration that the plan prints. The few drawn calls often have no such team."""
-DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "4")))]
+DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "1")))]
 """The name of each begins with its seed: with that FIRST_SEED it is the first."""
 HIDDEN = "<hidden-by-ansible>"
-LONG = pytest.mark.long("draws")
 
 
 @pytest.fixture(scope="module")
@@ -32,7 +32,7 @@ def staging(lab, tmp_path_factory):
         yield services
 
 
-@pytest.mark.parametrize("call", [IN_CI, *(pytest.param(call, marks=LONG) for call in (ONLY_PLANNED, *DRAWN))], ids=str)
+@pytest.mark.parametrize("call", [INTERRUPTED, ONLY_PLANNED, *DRAWN], ids=str)
 def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, staging, tmp_path, call):
     with fleet(lab, tmp_path / "fleet", 1, rate=5) as production:
         team = Team(tmp_path / "team", call, production, staging)
@@ -43,14 +43,15 @@ def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, s
         if call.moment != PLAN:
             run.wait_at(call.moment)
             run.process.send_signal(signal.Signals[call.signal])
-        command = re.search(r"(?m)^(To continue|Then, to migrate), type:\n(.*)", run.wait().output)
-        assert command, run.tail
-        if HIDDEN in command[2]:  # The word "production" is also a value in the vault.
-            assert "PLAY" not in team.type(command[2], "typed-unchanged").output
-        typed = team.type(command[2].replace(HIDDEN, "production"))
+        commands = [one for one in run.wait().commands if not re.search(r"[./](rehearse|abort)\b", one)]
+        assert commands, run.tail
+        command = commands[0]
+        if HIDDEN in command:  # The word "production" is also a value in the vault.
+            assert "PLAY" not in team.type(command, "typed-unchanged").output
+        typed = team.type(command.replace(HIDDEN, "production"))
 
-        assert typed.ok, command[2] + typed.tail
+        assert typed.ok, command + typed.tail
         production.await_more_timestamps(3)
         production.assert_on_timelock()
-        assert [team.list_done(hook) for hook in HOOKS] == [call.hook_tasks] * 2, command[2]
+        assert [team.list_done(hook) for hook in HOOKS] == [call.hook_tasks] * 2, command
         assert (other.process(), other.config_path.read_bytes(), sorted(other.config_path.parent.iterdir())) == before

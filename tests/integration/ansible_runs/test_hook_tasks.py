@@ -24,15 +24,15 @@ NODES = {
     "hangs": ([{"pause": {"seconds": 600}}], "Timed out after 2 second(s)"),
     "fails": ([{"include_role": {"name": "balancer"}}, {"fail": {"msg": "No pool"}}], "No pool"),
     "fails_once": ([{"block": [{"fail": {"msg": "No lock"}}], "run_once": True}], "No lock"),
-    "fails_hidden": ([{"fail": {"msg": "hunter2"}, "any_errors_fatal": True, "no_log": True}], "is hidden"),
+    "fails_hidden": ([{"fail": {"msg": "hunter2"}, "any_errors_fatal": True, "no_log": True}], "no_log"),
     "runs_once": ([{"debug": {}, "run_once": True, "register": "once"}, {"assert": {"that": "once.msg > ''"}}], None),
     "fails_late": ([{"include_role": {"name": "balancer", "tasks_from": "broken"}}], "No reload"),
-    "gets_no_answer": ([NO_ANSWER], "balancer cannot be reached: "),
+    "gets_no_answer": ([NO_ANSWER], "balancer"),
     "needs_no_answer": ([{**NO_ANSWER, "ignore_unreachable": True}], None),
-    "misses": ([{"debug": {}, "changed_when": True, "notify": "Page"}], "there is no handler 'Page'"),
-    **{ending: ([{"meta": ending}], f"meta: {ending} is not") for ending in ("end_host", "end_batch", "end_play")},
+    "misses": ([{"debug": {}, "changed_when": True, "notify": "Page"}], "Page"),
+    **{ending: ([{"meta": ending}], ending) for ending in ("end_host", "end_batch", "end_play")},
 }
-"""The hook of each node, and why it fails."""
+"""The hook of each node, and what its failure must name."""
 
 BALANCER = {
     "handlers/main.yml": [
@@ -81,6 +81,7 @@ def ended(tmp_path_factory):
 def test_a_hook_that_hangs_ends_the_play_or_lacks_a_handler_fails_on_its_own_node_alone(ended, node):
     (_reloaded, said), (_hook, why) = ended[node], NODES[node]
     assert why in said if why else said == "", said
+    assert "hunter2" not in said
 
 
 def test_the_handlers_of_a_hook_run_at_its_end_also_if_it_has_failed(ended):

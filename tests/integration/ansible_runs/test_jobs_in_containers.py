@@ -79,9 +79,7 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         services.write(second_slice)
         sliced = launch(services, tmp_path / "job-1", node, {}).wait()
         assert not sliced.ok and sliced.begun() == [], sliced.tail
-        said = "\n".join(sliced.reasons)
-        assert f"inventory-service-split: The saved plan of {pair} has {pair}-1, but" in said, sliced.tail
-        assert f"but has the hosts of {pair}." in said
+        assert any("inventory-service-split: " in one and f"{pair}-1" in one for one in sliced.reasons), sliced.tail
 
         services.set(timelock_side_by_side=2)
         cancelled = launch(services, tmp_path / "job-2", node, {}, "begin-read_back")
@@ -99,7 +97,7 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         node["extra_data"][JOB_VARIABLE]["after"] = ["group-1", "group-2"]
         hasty = launch(services, tmp_path / "job-after", node, {"timelock_ended_group_1": True}).wait()
         assert not hasty.ok and hasty.begun() == [], hasty.tail
-        assert "plan-stale: This job comes after the job group-2, which was cancelled" in hasty.reasons[0]
+        assert "plan-stale: " in hasty.reasons[0] and "group-2" in hasty.reasons[0]
         assert list(artifacts(tmp_path / "job-after")) == ["timelock_run"]
 
         earlier = {"other": {"outcome": "migrated", "ts": "9007199254740993", "fresh_before_start": None}}

@@ -34,6 +34,12 @@ SITE = """
 """
 
 
+def _find_waits(output: str) -> dict[str, list[str]]:
+    """Return the nodes that the last line on each service names, with the hook's task and a time."""
+    lines = re.findall(r"(?m)^(\w+): (.*Drain.*\d\d:\d\d:\d\d.*)$", output)
+    return {service: re.findall(r"\w+-\d", line) for service, line in lines}
+
+
 def _write_site(folder: Path) -> None:
     local = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}
     hosts = {host: {"atlasdb_service_name": service} for host, service in SERVICES.items()}
@@ -67,7 +73,7 @@ def runs(tmp_path_factory):
         as_json = _begin(folder, "json", ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", **for_json)
         progress = _begin(folder, "progress", ANSIBLE_STDOUT_CALLBACK="atlasdb.timelock.progress")
         default = _begin(folder, "default")
-        wait_for(lambda: "users: the run waits" in default.output or default.process.poll() is not None, "a line")
+        wait_for(lambda: "users" in _find_waits(default.output) or default.process.poll() is not None, "a line")
         so_far = default.output
     finally:
         (folder / "go").touch()
@@ -77,19 +83,16 @@ def runs(tmp_path_factory):
 
 
 def test_each_service_has_one_line_in_the_file_while_its_nodes_are_awaited(runs):
-    lines = re.findall(r"(?m)^(\w+): the run waits \d+ s for (.*) \(since \d\d:\d\d:\d\d UTC\)\.$", runs.so_far)
-    assert lines[-2:] == [
-        ("orders", "the task 'Drain' of orders-1, orders-2"),
-        ("users", "the task 'Drain' of users-1"),
-    ]
+    assert _find_waits(runs.so_far) == {"orders": ["orders-1", "orders-2"], "users": ["users-1"]}
+    assert len(re.findall(r"(?m)^orders: ", runs.so_far)) == len(re.findall(r"(?m)^users: ", runs.so_far))
 
 
 def test_a_hook_says_once_that_it_begins(runs):
-    assert runs.so_far.count("Run atlasdb_before_stop_tasks") == 1
+    assert runs.so_far.count("atlasdb_before_stop_tasks") == 1
 
 
 def test_the_progress_callback_says_a_wait_in_its_own_way_only(runs):
-    assert "for the task 'Drain' of " in runs.progress and "the run waits" not in runs.progress
+    assert re.search("Drain.*users-1", runs.progress) and _find_waits(runs.progress) == {}
 
 
 def test_the_output_of_the_json_callback_stays_one_document(runs):
@@ -101,7 +104,7 @@ def test_awx_gets_the_line_as_an_event_while_the_run_waits(tmp_path):
     import ansible_runner
 
     def end_hook_after_line(event: dict) -> bool:
-        if "users: the run waits" in event.get("stdout", ""):
+        if re.search("users: .*Drain", event.get("stdout", "")):
             (tmp_path / "go").touch()
         return True
 

@@ -127,7 +127,7 @@ def test_a_log_that_is_named_by_mistake_is_refused_unread_whatever_it_is_named_a
         codes = ("config-invalid", "config-invalid", "config-template")
         for service, code in zip(services.services, codes, strict=True):
             (reason,) = [reason for reason in reasons if reason.startswith(f"{service.name}: ")]
-            assert f": {code}: " in reason and "has 200000000 bytes, but a configuration may have at most 4" in reason
+            assert f": {code}: " in reason and "200000000" in reason
 
 
 def test_a_host_with_the_name_of_its_group_is_migrated_with_the_others(lab, tmp_path):

@@ -19,7 +19,6 @@ from typing import NamedTuple
 import ansible.plugins.become
 import pytest
 import yaml
-from ansible.plugins.become import sudo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ansible_errors import (
     refuse_failed_or_unreachable_host,
 )
@@ -63,12 +62,10 @@ SERVICE = {"manager": "command", "unit": "o", "start_command": "true", "stop_com
 
 
 class Case(NamedTuple):
-    """The ``script`` of a ``method``'s program; what the refusal has ``found``, and what it says to ``do``."""
+    """The ``script`` of a ``method``'s program, and how often it must be ``sent`` the password."""
 
     method: str
     script: str | None
-    found: str
-    do: str
     sent: int = 0
     has_password: bool = True
     connection: str = "ssh"
@@ -77,49 +74,39 @@ class Case(NamedTuple):
 def refusing(method: str, then: str, connection: str = "ssh") -> Case:
     prompt, answer = METHODS[method]
     script = f"ask '{prompt or ''}'; printf '\\n%s\\n' '{answer}' >&2; {then.format(prompt or '')}"
-    return Case(method, script, f"{method} has not accepted the password", "right password", 1, True, connection)
+    return Case(method, script, 1, True, connection)
 
 
-def saying(method: str, words: str, found: str, do: str, **more) -> Case:
-    return Case(method, f'echo "{words}" >&2; exit 1', f'{found}: "{words}"', do, **{"has_password": False, **more})
+def saying(method: str, words: str, has_password: bool = False, connection: str = "ssh") -> Case:
+    return Case(method, f'echo "{words}" >&2; exit 1', 0, has_password, connection)
 
 
-NOT_ALLOWED = ("does not allow this login to run /bin/sh as that user", "For sudo, see 'On the nodes")
-WANTS_PASSWORD = ("requires a password", "--ask-become-pass")
-UNKNOWN_PROMPT = ("shows a prompt", "ansible_become_exe")
-SENT = ("has not accepted the password", "right password", 1)
-KNOWS_SUDO_RS = "check_password_prompt" in vars(sudo.BecomeModule)
-"""Whether this ansible-core recognizes the prompt of sudo-rs, as 2.22 does."""
 CASES = {
     **{f"{method}-ends": refusing(method, "exit 1") for method in METHODS},
-    "sudo-not-listed": Case(
-        "sudo", "ask; echo 'ops is not in the sudoers file.' >&2; exit 1", "not in the sudoers", NOT_ALLOWED[1], 1
-    ),
-    "sudo-rs": saying("sudo", "sudo-rs: interactive authentication is required", *WANTS_PASSWORD),
+    "sudo-not-listed": Case("sudo", "ask; echo 'ops is not in the sudoers file.' >&2; exit 1", 1),
+    "sudo-rs": saying("sudo", "sudo-rs: interactive authentication is required"),
 }
 RARER_CASES = {
     **{f"{method}-asks-again": refusing(method, "ask '{}'; exit 1") for method in METHODS},
     **{f"{method}-local": refusing(method, "exit 1", "local") for method in METHODS if method not in NOT_LOCAL},
     "pbrun-like-ssh": refusing("pbrun", "exit 255"),
     "machinectl-ends-well": refusing("machinectl", "exit 0"),
-    "echoed": Case("pmrun", "ask 'Enter UPM user password:'; echo $ANSWER; exit 1", '"********"', "right password", 1),
-    "sudo-rs-denies": saying("sudo", "sudo-rs: I'm sorry ops. I'm afraid I can't do that", *NOT_ALLOWED),
-    "sudo-rs-local": saying("sudo", "interactive authentication is required", *WANTS_PASSWORD, connection="local"),
-    "sudo-rs-asks": Case("sudo", 'ask "[sudo: $PROMPT] Password: "', *(SENT if KNOWS_SUDO_RS else UNKNOWN_PROMPT)),
-    "sudo-asks": Case("sudo", "ask 'Token: '", *UNKNOWN_PROMPT),
-    "sudo-no-password": saying("sudo", "sudo: a password is required", *WANTS_PASSWORD),
-    "sudo-no-terminal": saying("sudo", "sudo: sorry, you must have a tty to run sudo", "terminal", "requiretty"),
-    "sudo-no-user": saying("sudo", "sudo: unknown user orders", "the user to become", "ansible_become_user"),
-    "sudo-locked": saying(
-        "sudo", "sudo: account validation failure, is your account locked?", "an expired password", "unlocked"
-    ),
-    "su-asks": Case("su", "ask 'Password: '", *WANTS_PASSWORD, has_password=False),
-    "doas-no-password": saying("doas", "doas: Authentication required", *WANTS_PASSWORD),
-    "doas-denies": saying("doas", "doas: Operation not permitted", *NOT_ALLOWED, has_password=True),
-    "run0-asks": Case("run0", "ask 'Password: '", "which Ansible cannot give", "polkit"),
-    "dzdo-missing": Case("dzdo", None, "dzdo is not installed", "ansible_become_exe"),
-    "pfexec-fails": saying("pfexec", "Words that nobody knows", "has not run the command", "by hand"),
-}  # fmt: skip
+    "echoed": Case("pmrun", "ask 'Enter UPM user password:'; echo $ANSWER; exit 1", 1),
+    "sudo-rs-denies": saying("sudo", "sudo-rs: I'm sorry ops. I'm afraid I can't do that"),
+    "sudo-rs-local": saying("sudo", "interactive authentication is required", connection="local"),
+    "sudo-rs-asks": Case("sudo", 'ask "[sudo: $PROMPT] Password: "', 1),
+    "sudo-asks": Case("sudo", "ask 'Token: '"),
+    "sudo-no-password": saying("sudo", "sudo: a password is required"),
+    "sudo-no-terminal": saying("sudo", "sudo: sorry, you must have a tty to run sudo"),
+    "sudo-no-user": saying("sudo", "sudo: unknown user orders"),
+    "sudo-locked": saying("sudo", "sudo: account validation failure, is your account locked?"),
+    "su-asks": Case("su", "ask 'Password: '", has_password=False),
+    "doas-no-password": saying("doas", "doas: Authentication required"),
+    "doas-denies": saying("doas", "doas: Operation not permitted", has_password=True),
+    "run0-asks": Case("run0", "ask 'Password: '"),
+    "dzdo-missing": Case("dzdo", None),
+    "pfexec-fails": saying("pfexec", "Words that nobody knows"),
+}
 
 
 def call_twice(tmp_path: Path, cases: dict[str, Case], ssh_args: str = "") -> dict[str, list[dict]]:
@@ -177,22 +164,20 @@ def test_every_method_of_ansible_core_and_community_general_is_tried():
 @pytest.mark.parametrize(
     "cases", [CASES, pytest.param(RARER_CASES, marks=pytest.mark.long("faults"))], ids=["usual", "rarer"]
 )
-def test_a_failure_of_become_is_named_and_no_password_is_sent_twice(tmp_path, cases, has_terminal):
+def test_a_failure_of_become_is_named_and_no_password_is_sent_twice(tmp_path, snapshot, cases, has_terminal):
     """Ansible reads the option for a terminal only from its settings, and it turns pipelining off."""
-    wrong, ssh_args = {}, "-tt" if has_terminal else ""
+    told, ssh_args = {}, "-tt" if has_terminal else ""
     cases = {name: case for name, case in cases.items() if (case.method in NEED_TERMINAL) == has_terminal}
     for name, results in call_twice(tmp_path, cases, ssh_args).items():
-        case, sent = cases[name], (tmp_path / name / "passwords").read_text().count(PASSWORD)
-        for refusal in (refuse_failed_or_unreachable_host(name, result) for result in results):
-            is_named = refusal.found.startswith(f"{name}: become has failed: ") and case.found in refusal.found
-            if not is_named or case.do not in refusal.do or sent != case.sent or PASSWORD in str(refusal):
-                wrong[name] = (sent, str(refusal))
-    assert wrong == {}
+        assert (tmp_path / name / "passwords").read_text().count(PASSWORD) == cases[name].sent, name
+        (told[name],) = {str(refuse_failed_or_unreachable_host(name, result)) for result in results}
+        assert PASSWORD not in told[name]
+    assert [text.replace(str(tmp_path), "") for text in told.values()] == snapshot
 
 
 def test_a_password_that_has_worked_is_sent_again_after_a_lost_connection(tmp_path):
     lose_second = f"[ $(wc -l < {tmp_path}/node/passwords) = 2 ] && exit 255"
     script = f'ask; {lose_second}; while [ "$1" != /bin/sh ]; do shift; done; exec "$@"'
-    results = call_twice(tmp_path, {"node": Case("sudo", script, "", "")})["node"]
+    results = call_twice(tmp_path, {"node": Case("sudo", script)})["node"]
     assert all("process" in result for result in results), results
     assert (tmp_path / "node/passwords").read_text().count(PASSWORD) == 3

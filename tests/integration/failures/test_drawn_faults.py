@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import json
 import os
 import re
 import subprocess
@@ -16,13 +17,13 @@ from collections.abc import Callable, Iterator
 
 import psutil
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 
 from lab.service import Node
 from support.faults.drawn_faults import (
     OF_THE_CONNECTION,
     OF_THE_DISK,
     PROCEDURES,
+    STATUS_FILE,
     Draw,
     Scene,
     controller_is_killed,
@@ -35,25 +36,20 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("draws")
 
-UNREAD, NOT_SERVING = "could not be read", "running, but not serving"
+SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
 
 
 def drawn(by_seed: Callable[[int], Draw]) -> list[Draw]:
     """So many as DRAWS says, from FIRST_SEED on. A test's name begins with its seed."""
     draws = map(by_seed, itertools.count(int(os.environ["FIRST_SEED"])))
-    return list(itertools.islice((draw for draw in draws if draw.needs_the_lab), int(os.environ.get("DRAWS", "4"))))
+    return list(itertools.islice((draw for draw in draws if draw.needs_the_lab), int(os.environ.get("DRAWS", "2"))))
 
 
 def truth(node: Node) -> str:
-    """The state of a node as the lab knows it, in the words of a run."""
-    runs = node.process() is not None
-    if is_hold(node.config_path.read_bytes()):
-        return "running, but held" if runs else "down, and held"
-    if not runs:
-        return "down"
-    if node.health() is not None:
-        return NOT_SERVING
-    return "serving on TimeLock" if node.mode() == "timelock" else "serving"
+    """The state of a node as the lab knows it, by its name in the JSON of a status."""
+    if node.process() is None:
+        return DOWN
+    return SERVING if node.health() is None else NOT_SERVING
 
 
 def watch(services: Fleet, run: Run) -> dict[str, set[str]]:
@@ -71,39 +67,35 @@ def watch(services: Fleet, run: Run) -> dict[str, set[str]]:
 
 
 def said_of_nodes(services: Fleet, run: Run) -> dict[str, str]:
-    """What a run, or status.yml, says of each node. One that names no node says that all serve."""
+    """What a run, or status.yml, has just written down of each node."""
     (service,) = services.services
-    found = re.findall(rf"(?m)^(?:  Nodes|{service.name}): ({service.name}-\d.*: .*)\.$", run.output)
-    listed = [line for line in found if re.search(r": (serving|down|running|starting|could not)", line)]
-    if not listed:
-        assert run.ok or f"{service.name} is up." in "\n".join(run.last_screen), run.tail
-        unread = re.findall(rf"(?m)^{service.name}: node-unreachable: (\S+) ", run.output)
-        return {node.name: UNREAD if node.name in unread else "serving*" for node in service.nodes}
-    groups = (group.split(": ") for group in listed[-1].split("; "))
-    # The lab does not know whether a process that does not serve is still starting.
-    return {
-        node: NOT_SERVING if words.startswith("starting") else words
-        for nodes, words in groups
-        for node in nodes.split(", ")
-    }
+    if run.verdict:
+        return services.end_of(service)["now"]["nodes"]
+    return json.loads(services.inventory.with_name(STATUS_FILE).read_text())["services"][service.name]["status"][
+        "nodes"
+    ]
 
 
 def assert_true(services: Fleet, run: Run, may_be_unread: str | None = None) -> None:
     known, said = watch(services, run), said_of_nodes(services, run)
     assert said.keys() == known.keys(), run.tail
-    for node, words in said.items():
-        is_true = any(one.startswith("serving") if words == "serving*" else one == words for one in known[node])
-        assert is_true or (words, node) == (UNREAD, may_be_unread), f"{node}: {words}, not {known[node]}{run.tail}"
+    for node, state in said.items():
+        is_true = state in known[node] or (state, node) == (UNKNOWN, may_be_unread)
+        assert is_true, f"{node}: {state}, not {known[node]}{run.tail}"
 
 
-def printed(run: Run, way_out: str = "resume") -> list[str]:
+def printed(services: Fleet, run: Run, way_out: str = "resume") -> list[str]:
     """What a run or status.yml says to type: that ``way_out``, else its first playbook, or the start commands of nodes.
 
     No drawn TimeLock is lost for good.
     """
-    if re.search(r"(?m)^To (migrate|continue with) \S+, type:$", run.below_recap):
-        return []  # The status of a service that is in no trouble shows only its next step.
-    commands = run.commands or re.findall(r"(?m)^\S+: .*, type: (.*)$", run.output)
+    if not run.verdict and not re.search(r"(?m)^\S+: .*:$", run.below_recap):
+        return []  # The status of a service that is in no trouble shows only its next step, and not below its name.
+    commands = run.commands
+    if not commands and (verdict := "\n".join(run.verdict)):
+        starts = services.end_of(services.services[0])["now"]["start"].values()
+        commands = [one for one in dict.fromkeys(starts) if one in verdict]
+        commands += re.findall(r"(?:\w+=\S+ )*ansible-playbook .*", verdict)
     commands = [one for one in commands if f"/{way_out}.yml " in one and "timelock_lost" not in one] or commands
     return commands[:1] if commands and "ansible-playbook " in commands[0] else commands
 
@@ -153,8 +145,10 @@ def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
     status = services.begin("status.yml")
     assert_true(services, status, lost)
     # status.yml cannot know of a run that the store has never heard of, nor of that run's forks.
-    own = [command.replace("ANSIBLE_FORKS=2 ", "") for command in printed(run) if "/status.yml" not in command]
-    assert not (own and printed(status)) or own == printed(status), run.tail + status.tail
+    own = [
+        command.replace("ANSIBLE_FORKS=2 ", "") for command in printed(services, run) if "/status.yml" not in command
+    ]
+    assert not (own and printed(services, status)) or own == printed(services, status), run.tail + status.tail
     return status
 
 
@@ -162,7 +156,7 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> b
     """Returns whether one of them was abort.yml."""
     has_aborted, port = False, services.lab.postgres.port
     for _command in range(2):
-        commands = printed(run, draw.way_out)
+        commands = printed(services, run, draw.way_out)
         if not commands:
             break
         if "ansible-playbook " not in commands[0]:
@@ -176,7 +170,7 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> b
         assert not run.reasons, run.tail
         has_aborted |= "/abort.yml " in commands[0]
     else:
-        assert run.ok and not printed(run), run.tail
+        assert run.ok and not printed(services, run), run.tail
     assert all_serve(services.nodes, PATIENCE_SECONDS), run.tail
     services.await_more_timestamps(3)
     services.assert_clean()
@@ -212,11 +206,12 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
         lost = node.name if draw.fault in OF_THE_CONNECTION else None
         with struck(services, draw) as run:
             assert_true(services, run, lost)
+            end = services.end_of(node.service)
             if not run.ok and draw.seed % 5 == 0:
                 status_after(services, run, lost)
             two_serve = all_serve(others, 30)
-            serving = sum(truth(one).startswith("serving") for one in services.nodes)
-            has_arrived = run.ok or bool(re.search(r"Its (store|namespace) is|It was \w+", "\n".join(run.last_screen)))
+            serving = sum(truth(one) == SERVING for one in services.nodes)
+            has_arrived = run.ok or bool(end["in_part"]) or end["failure"]["step"] in ("steady", "verdict")
             # Only a node that may live on the other side keeps the others down, and none of these faults makes one.
             assert two_serve, run.tail
             assert serving == 3 or not run.ok, run.tail

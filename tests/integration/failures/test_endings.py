@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import re
 import threading
 
 import pytest
@@ -35,7 +34,7 @@ def screen(run: Run) -> str:
 
 def assert_costs_one_node(services: Fleet, run: Run, bad: Node) -> None:
     """The run has failed and names the node, which does not run. All others give timestamps of TimeLock."""
-    assert not run.ok and any(bad.name in line for line in run.verdict), run.tail
+    assert not run.ok and bad.name in run.verdict_on(bad.service), run.tail
     others = [node for node in services.nodes if node is not bad]
     assert [(node.mode(), node.health()) for node in others] == [("timelock", None)] * len(others), run.tail
     assert bad.process() is None and all(node.fresh() for node in others)
@@ -67,18 +66,20 @@ def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
 
 def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rolled_back(lab, tmp_path):
     with fleet(lab, tmp_path, 3, 1) as services:
-        (service, later), names = services.services, ", ".join(node.name for node in services.nodes[:3])
+        service, later = services.services
         services.set(**STEADY)
         run = migrate_until_they_die(services, service.nodes)
         shown = screen(run)
-        assert f"{service.name} is down. It was migrated, but" in shown and f"Nodes: {names}: down." in shown, run.tail
-        assert failed_starts.CAUSE in shown and f"Not begun: {later.name}." in shown, run.tail
+        assert failed_starts.CAUSE in shown and all(node.name in shown for node in service.nodes), run.tail
+        assert run.outcomes[later.name] == "not begun" and later.name in shown, run.tail
         assert services.store(later)[0] == ACTIVE
-        ended = services.report()[0]["services"][service.name]["end"]
+        ended = services.end_of(service)
         assert (ended["outcome"], ended["serving"], ended["command"]) == ("failed", [], run.commands[0])
 
         back = services.type(run.commands[1])
-        assert back.ok and "reverse.yml" in run.commands[1] and "unproven" not in back.output, back.tail
+        assert back.ok and "reverse.yml" in run.commands[1] and not services.end_of(service)["accepted_unproven"], (
+            back.tail
+        )
         services.assert_as_before()
 
 
@@ -103,7 +104,7 @@ def test_what_a_subscriber_needs_after_an_automatic_rollback_is_asked_for_and_on
         services.set(**QUICK)
         failed_starts.fail(services.nodes[0])
         run = services.play("migrate.yml")
-        assert "if the start on TimeLock fails, the run rolls back" in run.output
-        _closed_store, need = re.findall(r"(?m)^  Also: (.*)", screen(run))
+        assert "feed" in " ".join(run.said("Show the plan")), run.tail
+        (need,) = [line for line in screen(run).splitlines() if "ADD COLUMN" in line]
         publisher.follow(need)
         publisher.assert_subscribers_go_on()

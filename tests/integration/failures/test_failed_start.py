@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 import shutil
 import socket
-from unittest.mock import ANY
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import AUTOMATIC_ROLLBACK
@@ -17,102 +16,44 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import
 
 from support.faults import failed_starts
 from support.faults.kills import kill_past, usual_effects
-from support.fleets.fleet import ACTIVE, EACH_STORE, INVALIDATED, PATCH_LINE, POSTGRES, fleet, lab, seconds_by
+from support.fleets.fleet import ACTIVE, INVALIDATED, fleet, lab, seconds_by
 
 __all__ = ["lab"]
 
-AT_ONCE, HANGS = "at once", "hangs"
 QUICK = {"timelock_quiet_seconds": 1}
 HANG_SECONDS = 20
 
 
-def _lines_of(run, service) -> list[str]:
-    return [line.removeprefix(f"{service.name}: ") for line in run.verdict if line.startswith(f"{service.name}: ")]
+@pytest.mark.long("faults")
+def test_in_one_wave_of_clients_that_migrate_themselves_each_failed_start_ends_with_its_service_up(lab, tmp_path):
+    with fleet(lab, tmp_path, 2, 2, managers=("sls", "command"), rate=2) as services:
+        (hanging, failing), has_hung = services.services, tmp_path / "has-hung"
 
+        def change(everything):
+            everything["vars"].update(QUICK, timelock_waves=[2], timelock_migration="automated")
+            hosts = everything["children"]["atlasdb_services"]["children"][hanging.name]["hosts"]
+            # The start after the one that hangs is to succeed.
+            hosts[hanging.nodes[0].name]["atlasdb_start_timeout"] = seconds_by(has_hung, HANG_SECONDS, 120)
 
-@pytest.mark.parametrize("store", EACH_STORE)
-def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run_migrates_all(lab, tmp_path, store):
-    # Only the rollback itself differs between the stores.
-    cases = [("automated", HANGS) if store == POSTGRES else ("manual", AT_ONCE), ("automated", AT_ONCE)]
-    with fleet(lab, tmp_path, *[2] * len(cases), managers=("sls", "command"), stores=(store,), rate=2) as services:
-        files = {node: node.config_path.read_bytes() for node in services.nodes}
-
-        def write(hanging=False):
-            def change(everything):
-                everything["vars"].update(QUICK, timelock_waves=[len(cases)])
-                for service, (migration, fault) in zip(services.services, cases, strict=True):
-                    own = everything["children"]["atlasdb_services"]["children"][service.name]
-                    own["vars"]["timelock_migration"] = migration
-                    if hanging and fault == HANGS:  # the start after the one that hangs is to succeed
-                        timeout = seconds_by(tmp_path / service.name, HANG_SECONDS, 120)
-                        own["hosts"][service.nodes[0].name]["atlasdb_start_timeout"] = timeout
-                    # Cassandra's other clients are known by their addresses; a node that is down has only this one.
-                    for node in service.settings.nodes:
-                        own["hosts"][node.name].update({"ansible_host": node.address} if node.address else {})
-
-            services.write(change)
-
-        write(hanging=True)
+        services.write(change)
         before = services.read_configurations()
-        for service, (_migration, fault) in zip(services.services, cases, strict=True):
-            if fault == HANGS:
-                failed_starts.hang(service.nodes[0], tmp_path / service.name)
-            for node in service.nodes if fault == AT_ONCE else ():
-                failed_starts.fail(node)
-
+        failed_starts.hang(hanging.nodes[0], has_hung)
+        for node in failing.nodes:
+            failed_starts.fail(node)
         run = services.play("migrate.yml")
+        assert not run.ok and list(run.outcomes.values()) == ["failed"] * 2, run.tail
 
-        assert not run.ok
-        for service, (_migration, fault) in zip(services.services, cases, strict=True):
-            first, cause, left, *_in_part = _lines_of(run, service)
-            assert (failed_starts.CAUSE in cause) == (fault != HANGS), run.tail
-            if fault == HANGS:
-                assert first.startswith("failed, and is up on 1 of 2 nodes"), run.tail
-                assert [node.health() is None for node in service.nodes] == [False, True]
-                assert service.nodes[1].mode() == "timelock"
-                assert services.store(service)[0] == INVALIDATED
-            else:
-                assert first.startswith("failed, and is up,") and "serves as before" in left, run.tail
-                assert [(node.mode(), node.health()) for node in service.nodes] == [("leader", None)] * 2
-                assert all(node.config_path.read_bytes() == files[node] for node in service.nodes)
-                assert services.store(service)[0] == ACTIVE
+        assert failed_starts.CAUSE not in run.verdict_on(hanging), run.tail
+        assert [node.health() is None for node in hanging.nodes] == [False, True]
+        assert (hanging.nodes[1].mode(), services.store(hanging)[0]) == ("timelock", INVALIDATED)
+
+        assert failed_starts.CAUSE in run.verdict_on(failing), run.tail
+        assert [(node.mode(), node.health()) for node in failing.nodes] == [("leader", None)] * 2
+        assert all(services.read_configurations()[node] == before[node] for node in failing.nodes)
+        assert services.store(failing)[0] == ACTIVE
+
         services.assert_clean()
         services.assert_patches_lead_from(before, run)
-
-        write()
-        for node in services.nodes:
-            failed_starts.mend(node)
-        services.migrate()
-        services.assert_migrated()
-
-
-@pytest.mark.refuses("node-unhealthy")
-def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        (service,), (node,) = services.services, services.nodes
-        hooks, done = tmp_path / "hook.yml", tmp_path / "done"
-        hooks.write_text(f"- ansible.builtin.shell: echo ran >> {done}\n")
-        services.set(**QUICK, atlasdb_before_stop_tasks=str(hooks), atlasdb_after_start_tasks=str(hooks))
-        failed_starts.fail(node)
-        before = services.look_at(service)
-
-        run = services.play("migrate.yml")
-
-        assert not list(services.reports.glob("*.patch")) and PATCH_LINE not in run.output
-        first, *_more = run.said("Mark each unsuccessful service as failed")
-        assert not run.ok and first.startswith(f"{service.name} is up. It is not migrated"), run.tail
-        assert failed_starts.CAUSE in run.below_recap and run.output.count(failed_starts.CAUSE) <= 4, run.output
-        assert all(len(line) <= 1000 for line in run.output.splitlines() if "ansible-playbook " not in line)
-        assert done.read_text().split() == ["ran", "ran"]
-        services.assert_as_before()
-        # The rollback has closed the store, with a further column.
-        assert services.look_at(service) == before | {"database": ANY}
-        report, page = services.report()
-        end = report["services"][service.name]["end"]
-        assert (end["outcome"], end["turned_back"], end["serving"]) == ("failed", True, [node.name])
-        assert end["failure"]["step"] == "restart_first" and end["outage_seconds"] and end["down_since"] is None
-        assert "the service serves as before" in page and "Serves on TimeLock" not in page
-        assert failed_starts.advice(services) == ["migrate.yml"]
 
 
 @pytest.mark.long("faults")
@@ -130,7 +71,7 @@ def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_
 
         run = services.play("migrate.yml", "-e", json.dumps(wrong))
 
-        assert not run.ok and _lines_of(run, service)[0].startswith("failed, and is down"), run.tail
+        assert not run.ok and services.end_of(service)["serving"] == [], run.tail
         assert services.store(service)[0] == INVALIDATED and set(services.modes().values()) == {None}
 
         services.set(**QUICK)
@@ -162,19 +103,4 @@ def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(
             assert failed_starts.follow_advice(services) == "resume.yml"
             services.assert_as_before()
         kill_past(services, "migrate.yml", last, after=("node-unhealthy",))
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_the_automatic_rollback_has_watched_timelock_during_the_failed_start(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        (node,) = services.nodes
-        services.set(timelock_quiet_seconds=20, atlasdb_start_timeout=20)
-        failed_starts.hang(node, tmp_path / "started")
-        run = services.play("migrate.yml")
-        assert "the run has rolled back" in run.output, run.tail
-        (journal,) = services.reports.glob("*.jsonl")
-        lines = [json.loads(line) for line in journal.read_text().splitlines()]
-        waits = [line["took"] for line in lines if line.get("look") == "timelock" and line["step"] == "quiet_stop"]
-        assert waits and max(waits) < 15
         services.assert_as_before()

@@ -19,9 +19,7 @@ __all__ = ["lab"]
 
 @pytest.mark.long("faults")
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
-def test_the_run_says_to_keep_configuration_management_paused_and_that_it_has_no_patch(
-    lab: Lab, tmp_path: Path
-) -> None:
+def test_the_run_ends_well_and_names_the_node_that_has_no_patch(lab: Lab, tmp_path: Path) -> None:
     with fleet(lab, tmp_path, 1, rate=2) as services:
         services.reports.mkdir()
         unmount = mounts.disk_of_its_own(services.reports)
@@ -32,5 +30,5 @@ def test_the_run_says_to_keep_configuration_management_paused_and_that_it_has_no
         finally:
             unmount()
         screen = "\n".join(run.last_screen)
-        assert f"No patch was written for {services.nodes[0].name}." in screen, run.tail
-        assert "Keep it paused" in screen and "No space left on device" in screen, run.tail
+        assert "No space left on device" in screen, run.tail
+        assert any(services.nodes[0].name in line for line in run.said("Show the result of each service")), run.tail

@@ -14,7 +14,7 @@ import pytest
 
 from lab.callback.breakpoints import moment_of
 from procedures.test_wide_service import AWAIT, ONE_FORK, PATIENT, TELL, Gate
-from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from support.fleets.fleet import Run, fleet, lab, wait_for
 from support.machine import mounts
 
 __all__ = ["lab"]
@@ -29,11 +29,7 @@ def ended_by(number: signal.Signals, run: Run) -> Run:
     return run
 
 
-def named_as_down(services: Fleet, run: Run) -> list[str]:
-    (line,) = [line for line in run.last_screen if line.startswith(f"{services.services[0].name}: told to stop")]
-    return sorted(line.rpartition(": ")[2].rstrip(".").split(", "))
-
-
+@pytest.mark.long("faults")
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
 def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_what_is_down(lab, tmp_path):
     with fleet(lab, tmp_path, 3, rate=2) as services:
@@ -48,8 +44,8 @@ def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_wh
             ended_by(signal.SIGTERM, cancelled)
         finally:
             unmount()
-        assert named_as_down(services, cancelled) == [node.name for node in services.nodes]
-        assert "Its report could not be written: No space left on device." in cancelled.last_screen, cancelled.tail
+        assert cancelled.named_as_down == [node.name for node in services.nodes]
+        assert "No space left on device" in " ".join(cancelled.last_screen), cancelled.tail
 
         before, told = (moment_of("before", "restart_others", task) for task in (TELL, AWAIT))
         closed = services.begin("migrate.yml", *ONE_FORK, "-e", "token=hunter2", breakpoints=(before, told))
@@ -59,13 +55,13 @@ def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_wh
             closed.wait_at(told)
             gate.await_all("start", others)
             ended_by(signal.SIGHUP, closed)
-        assert named_as_down(services, closed) == [node.name for node in others]
-        assert "add -e token as before:" in closed.tail and "hunter2" not in closed.output
+        assert closed.named_as_down == [node.name for node in others]
+        assert "-e token" in closed.tail and "hunter2" not in closed.output
         report, page = services.report()
         end = report["services"][services.services[0].name]["end"]
         assert (end["outcome"], [end["command"], end["other_command"]["command"]]) == ("failed", closed.commands)
-        assert report["options_to_add"] == "-e token as before" and "hunter2" not in json.dumps(report)
-        assert all(f"type this, and add -e token as before: {command}" in page for command in closed.commands)
+        assert "-e token" in report["options_to_add"] and "hunter2" not in json.dumps(report)
+        assert "-e token" in page and all(command in page for command in closed.commands)
 
         assert closed.commands[0].endswith(f"resume.yml --limit {services.services[0].name} --forks 1")
         typed = services.type(closed.commands[0])
@@ -73,10 +69,12 @@ def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_wh
         services.assert_migrated()
 
 
-def test_a_run_that_is_interrupted_while_it_looks_at_the_nodes_says_that_it_has_stopped_nothing(lab, tmp_path):
+def test_a_run_that_is_interrupted_while_it_looks_at_the_nodes_says_that_it_has_stopped_nothing(
+    lab, tmp_path, snapshot
+):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         run = services.begin("migrate.yml")
         wait_for(lambda: any(event.get("task") == LOOK for event in run.events), "the look's result")
         ended_by(signal.SIGTERM, run)
-        assert "The run was interrupted. It has not stopped or started any node." in run.last_screen, run.tail
+        assert run.last_screen[-3:-1] == snapshot
         assert run.commands[0].endswith("status.yml") and run.begun() == []

@@ -22,9 +22,8 @@ def test_a_file_that_changed_since_it_was_staged_is_refused_and_the_service_put_
         with services.paused("begin-stop") as run:
             edited.runtime_path.write_text(f"{edited.runtime_path.read_text()}\n# edited by somebody\n")
             before, processes = services.look_at(service), {node: node.process() for node in service.nodes}
-        said = f"{service.name}: in step '2/9 Hold and stop the nodes': config-changed: {edited.name}: "
-        assert any(line.startswith(said) and str(edited.runtime_path) in line for line in run.verdict), run.tail
-        assert any(line.startswith(f"{service.name}: restored: ") for line in run.verdict), run.tail
+        for fact in ("config-changed", edited.name, str(edited.runtime_path)):
+            assert fact in run.verdict_on(service), run.tail
         assert other.process() != processes[other], "the node whose file nobody edited was stopped, and started again"
         assert edited.process() == processes[edited], "the other one was never stopped"
         unstaged = {name: about for name, about in before["files"].items() if "timelock-staged" not in name}
@@ -40,17 +39,17 @@ def test_run_and_status_say_that_a_start_has_rewritten_the_file_and_their_advice
 
         run = services.play("migrate.yml")
         assert not run.ok and "config-rewritten" in run.codes, run.tail
-        assert any(f"has rewritten {second.config_path}" in line for line in run.verdict), run.tail
+        assert str(second.config_path) in run.verdict_on(service), run.tail
         assert second.process() is None
 
         before = services.look_at(service)
         status = services.play("status.yml")
         said = "\n".join(status.said())
         assert not status.ok and "see config-rewritten" in said, status.tail
-        assert f"The last start of {second.name} by a run has rewritten {second.config_path}" in said
+        assert second.name in said and str(second.config_path) in said
         assert services.look_at(service) == before
 
         failed_starts.mend(second)
         services.migrate()
         services.assert_migrated()
-        assert "rewritten" not in "\n".join(services.play("status.yml").said())
+        assert "config-rewritten" not in "\n".join(services.play("status.yml").said())

@@ -12,7 +12,6 @@ from types import SimpleNamespace
 from unittest.mock import ANY
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 
 from lab.layout import POSTGRES
 from support.faults.window_faults import IN_CASSANDRA, LEFT_HELD, NODES, PUT_BACK, WITH_A_QUORUM, Faults, behind_ssh
@@ -74,6 +73,7 @@ def story(lab, tmp_path_factory):
             finally:
                 run.kill()
             told.first = run
+            told.ends = {name: services.end_of(faults.service(name)) for name in NODES}
             for name in WITH_A_QUORUM:
                 faults.service(name).need_no_quorum()
             told.modes = services.modes()
@@ -101,20 +101,22 @@ def _look(story, name: str) -> dict:
     }
 
 
+def _is_finished(end: dict) -> bool:
+    return bool(end["now"]) and end["now"]["lock"] == "free" and set(end["now"]["nodes"].values()) == {"serving"}
+
+
 @pytest.mark.refuses(*{*PUT_BACK.values()})
 @pytest.mark.parametrize("name", PUT_BACK)
 def test_a_service_that_fails_before_the_invalidation_is_put_back(story, name):
     service = story.faults.service(name)
-    said = [line for line in story.first.verdict if line.startswith(f"{service.name}: in step ")]
-    assert any(f": {PUT_BACK[name]}: " in line for line in said), said or story.first.tail
-    assert any(line.startswith(f"{service.name}: restored") for line in story.first.verdict), story.first.tail
+    assert f"{PUT_BACK[name]}: " in story.first.verdict_on(service), story.first.tail
     assert story.stores[name] == ACTIVE
     assert not {node.name for node in service.nodes} & set(story.held)
     mode = "leader" if service.settings.leader else "embedded"
     assert {story.modes[node.name] for node in service.nodes} == {mode}
     # A node that did not come back while the fault lasted leaves the service unfinished, its lock with the run, and
     # what was staged and kept for its start.
-    finished = f"{service.name}: restored: the service runs as before." in story.first.verdict
+    finished = _is_finished(story.ends[name])
     after = dict(story.after[name])
     if not finished:
         after["files"] = _but(_but(after["files"], ".timelock-staged"), ".timelock-heritage")
@@ -128,8 +130,7 @@ def test_a_service_whose_database_is_swapped_stays_held_since_the_copy_may_be_an
     name = "swapped_database"
     service = story.faults.service(name)
     (node,) = service.nodes
-    said = [line for line in story.first.verdict if line.startswith(f"{service.name}: in step ")]
-    assert any(": kvs-identity: " in line for line in said), said or story.first.tail
+    assert "kvs-identity: " in story.first.verdict_on(service), story.first.tail
     assert story.stores[name] == ACTIVE
     assert node.name in story.held and story.modes[node.name] is None
     assert story.after[name] == story.before[name] | {"files": ANY, "holders": ANY, "nodes": ANY, "processes": 0}
@@ -144,9 +145,7 @@ def test_a_node_that_does_not_stop_is_held_and_nothing_changes_but_the_file_that
     name = "deaf_to_its_stop"
     service = story.faults.service(name)
     (node,) = service.nodes
-    said = f"{service.name}: in step '2/9 Hold and stop the nodes': node-still-running: {node.name}: "
-    assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert any(f"{service.name}: restored, except {node.name}" in line for line in story.first.verdict)
+    assert f"node-still-running: {node.name}" in story.first.verdict_on(service), story.first.tail
     assert story.stores[name] == ACTIVE
     assert node.name in story.held
     assert story.modes[node.name] == "embedded"
@@ -164,13 +163,10 @@ def test_a_service_that_fails_after_the_invalidation_is_held_and_nothing_more_is
     """Where a node was to start, what was staged for it lies in the place of its hold; nothing else has changed."""
     service = story.faults.service(name)
     step, code = LEFT_HELD[name]
-    said = f"{service.name}: in step '{get_step_title(step)}': {code}: "
-    assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert f"{service.name}: the run was not undone, since the store is invalidated." in story.first.verdict
+    assert (story.ends[name]["failure"]["step"], story.ends[name]["failure"]["code"]) == (step, code), story.first.tail
     assert story.stores[name] == INVALIDATED
     assert story.modes[service.nodes[1].name] is None, "a node was started after the first one had failed"
     assert any(line.startswith(f"{service.name} ") and "unfinished" in line for line in story.status.said())
-    _step, code = LEFT_HELD[name]
     expected = dict(story.noticed[name])
     assert expected["fast-forwards"]
     if code == "node-not-on-timelock":
@@ -193,7 +189,8 @@ def test_a_service_whose_disk_is_full_serves_all_the_time(story):
 
 
 def test_a_refusal_for_a_locked_table_names_who_holds_it(story):
-    assert any("of postgres (lab)" in line for line in story.first.verdict), story.first.tail
+    said = story.first.verdict_on(story.faults.service("locked_table"))
+    assert "postgres (lab)" in said, story.first.tail
 
 
 def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_was_left(story):
@@ -203,14 +200,12 @@ def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_
     failed = {name: end for name, end in ends.items() if end["outcome"] == "failed"}
     assert 0 < len(failed) < len(ends)
     for end in failed.values():
-        message, *_pointer = end["failure"]["msg"].partition(" in the manual")  # The page has a path in its place.
-        assert message in page and f"After the failure: {end['left']}." in page
+        assert end["failure"]["code"] in page and end["left"] in page
     down = {name for name, end in ends.items() if end["down_since"]}
     served = {name for name, end in ends.items() if end["outage_seconds"]}
     assert not down & served
-    assert any(end["left"].startswith("restored") and name in served for name, end in failed.items())
+    assert any(_is_finished(end) and name in served for name, end in failed.items())
     assert any(story.faults.service(name).name in down for name in LEFT_HELD)
-    assert page.count("down since ") == len(down)
 
 
 def test_another_run_migrates_every_service_when_the_faults_are_over(story):

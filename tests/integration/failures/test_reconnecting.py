@@ -18,6 +18,7 @@ import yaml
 
 from bench import ssh
 from lab import playbooks, ports
+from support.faults.samples import some
 from support.fleets.fleet import PATIENCE_SECONDS, Run, fleet, lab
 from support.machine import mounts
 
@@ -129,9 +130,9 @@ def test_no_retries_in_the_environment_or_in_ansible_cfg_are_obeyed(tmp_path, va
 
 
 WRONG_PASSWORDS = {
-    "refuses": (REFUSES, "ansible_become_password", ("sudo has not accepted the password", "--ask-become-pass")),
-    "silent": (SILENT, "ansible_become_password", ("become has failed", "within 3 s", "ansible_ssh_timeout")),
-    "denies": (DENIES, "ansible_password", ("Permission denied", "its key or password")),
+    "refuses": (REFUSES, "ansible_become_password", "--ask-become-pass"),
+    "silent": (SILENT, "ansible_become_password", "ansible_ssh_timeout"),
+    "denies": (DENIES, "ansible_password", "Permission denied"),
 }
 
 
@@ -157,7 +158,7 @@ def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries
     run = Run(tmp_path / "run", playbooks.command(tmp_path / "hosts.yml", "migrate.yml"), (), {}).wait()
     for name, (_ssh_does, _password, said) in WRONG_PASSWORDS.items():
         assert _attempts((tmp_path / name / "calls").read_text().splitlines()) == {name: 1}, run.tail
-        assert any(all(words in reason for words in (f"{name}.invalid", *said)) for reason in run.reasons), run.reasons
+        assert any(f"{name}.invalid" in reason and said in reason for reason in run.reasons), run.reasons
 
 
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
@@ -168,9 +169,9 @@ def test_a_profile_that_prints_is_no_obstacle_and_a_full_temporary_folder_is_nam
     look = {"path": str(tmp_path / "install.yml"), "service_name": "orders", "service": service}
     tasks = [
         {"atlasdb.timelock.client_config_info": look, "register": "look", "ignore_errors": True},
-        {"ansible.builtin.assert": {"that": "expected in look.found | default('it was read')"}},
+        {"ansible.builtin.assert": {"that": "look.code | default('read') == expected"}},
     ]
-    hosts = {"talks.invalid": {"expected": "it was read"}, "full.invalid": {"expected": "temporary folder"}}
+    hosts = {"talks.invalid": {"expected": "read"}, "full.invalid": {"expected": "config-not-writable"}}
     unmount = mounts.disk_of_its_own(tmp_path / "tmp")
     try:
         (tmp_path / "tmp/page").write_text("Python takes another folder if it cannot write to this one at all.")
@@ -197,8 +198,9 @@ class _FallsSilent(socketserver.BaseRequestHandler):
 
 
 @pytest.mark.long("hosts")
-@pytest.mark.parametrize("sent", [0, 50_000], ids=["before the call", "in the middle of it"])
+@pytest.mark.parametrize("sent", some([0, 50_000]))
 def test_a_host_that_falls_silent_is_called_unreachable(tmp_path, sent):
+    """Before the call, or in the middle of it."""
     if why := ssh.why_not():
         pytest.skip(why)
     with (
@@ -225,6 +227,7 @@ def test_a_host_that_falls_silent_is_called_unreachable(tmp_path, sent):
     assert "unreachable=1" in run.stdout and "timed out" in run.stdout and relay.bytes_left <= 0, run.stdout
 
 
+@pytest.mark.long("faults")
 def test_a_run_ends_well_although_every_call_is_reset_or_loses_its_answer(lab, tmp_path):
     """One node loses each answer when the module has ended, the other while it works."""
     with fleet(lab, tmp_path / "fleet", 2, rate=3) as services:

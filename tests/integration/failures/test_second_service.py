@@ -12,6 +12,7 @@ import pytest
 
 from lab import poolers
 from lab.layout import POSTGRES
+from support.faults.samples import some
 from support.faults.window_faults import copy_configuration, start_copy
 from support.fleets.fleet import CASSANDRA, STORES, Fleet, fleet, lab, wait_for
 from support.machine.programs_here import require
@@ -19,8 +20,9 @@ from support.machine.programs_here import require
 __all__ = ["lab"]
 
 POOLED, BLIND, CODE = "pooled", "without cassandra_nodes", "second-timestamp-service"
-SETUPS = [pytest.param(setup, marks=pytest.mark.long("faults")) for setup in (POSTGRES, POOLED)]
-SETUPS += [CASSANDRA, pytest.param(BLIND, marks=pytest.mark.long("cassandra"))] if CASSANDRA in STORES else []
+SETUPS = [pytest.param(setup, marks=pytest.mark.long("faults")) for setup in some([POSTGRES, POOLED])]
+if CASSANDRA in STORES:
+    SETUPS += [pytest.param(setup, marks=pytest.mark.long("cassandra")) for setup in some([BLIND, CASSANDRA])]
 
 
 def _set_up(services: Fleet, setup: str, ending: contextlib.ExitStack) -> None:
@@ -62,7 +64,7 @@ def test_the_node_stays_held_until_the_job_has_ended_and_the_printed_command_sta
                 faults.callback(lab.timelock.start_node, server)
         assert not run.ok and node.config_path.read_text().startswith("# held by"), run.tail
         screen = " ".join(run.below_recap.split())
-        assert CODE in screen and ("cassandra_nodes" if setup == BLIND else "Stop that client now") in screen, run.tail
+        assert CODE in screen and (setup != BLIND or "cassandra_nodes" in screen), run.tail
 
         services.rest()
         status = services.play("status.yml")
@@ -73,7 +75,8 @@ def test_the_node_stays_held_until_the_job_has_ended_and_the_printed_command_sta
         end_job()
         services.load()
         resume, abort = run.commands
-        typed = services.type(abort if setup == CASSANDRA else resume)
+        command = abort if setup == CASSANDRA else resume
+        typed = services.type(command)
         assert typed.ok, typed.tail
         (services.assert_as_before if setup == CASSANDRA else services.assert_migrated)()
-        assert ("the unknown client that has moved the bound, is down" in services.report()[1]) == (setup == BLIND)
+        assert ("timelock_confirmed_down" in command) == (setup == BLIND)

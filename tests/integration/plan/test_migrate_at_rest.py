@@ -16,6 +16,7 @@ from support.fleets.fleet import Fleet, fleet, lab
 from support.machine.mounts import MAY_MOUNT
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("faults")
 
 ROLES = playbooks.ROOT / "roles"
 DANGEROUS = {

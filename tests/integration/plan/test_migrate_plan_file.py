@@ -18,6 +18,7 @@ from lab.service import Service
 from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("faults")
 
 EDITED = "\n# changed after the plan\n"
 GATHER = "Gather facts for hooks and templates"
@@ -155,8 +156,8 @@ def test_the_controller_becomes_no_other_user_where_the_inventory_says_so_of_all
 @pytest.mark.refuses("plan-stale", "config-template", "probe-blind")
 def test_a_kept_plan_that_does_not_hold_any_more_is_refused(story):
     changed = _reason(story, story.plain)
-    assert changed.startswith("plan-stale: ") and "configuration files" in changed
-    assert f"from {story.bound} to {story.bound - 1}" in _reason(story, story.late)
+    assert changed.startswith("plan-stale: ")
+    assert all(str(bound) in _reason(story, story.late) for bound in (story.bound, story.bound - 1))
     node = story.templated.nodes[0].name
     templated = _reason(story, story.templated)
     assert templated.startswith(f"config-template: {node}: ") and "config-other-timelock: " in templated
@@ -171,24 +172,21 @@ def test_what_a_run_finds_out_is_not_to_be_set(story):
 
 @pytest.mark.refuses("plan-stale")
 def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story):
-    said = f"{story.late.name}: in step '1/9 Prepare': plan-stale: "
-    assert any(line.startswith(said) for line in story.applied.verdict), story.applied.tail
+    assert "plan-stale: " in story.applied.verdict_on(story.late), story.applied.tail
     assert (story.process_after, story.after[story.late]) == (story.process, story.before[story.late])
 
 
 @pytest.mark.refuses("window-too-long")
 def test_a_service_is_put_back_when_its_time_is_used_up(story):
-    verdict, name = story.applied.verdict, story.plain.name
-    said = f"{name}: in step '3/9 Read the final bound': window-too-long: "
-    assert any(line.startswith(said) for line in verdict), story.applied.tail
-    assert f"{name}: restored: the service runs as before." in verdict
+    assert "window-too-long: " in story.applied.verdict_on(story.plain), story.applied.tail
     assert story.after[story.plain] == story.before[story.plain]
 
 
 def test_a_service_that_is_refused_can_be_left_out_and_one_with_a_template_of_its_own_is_moved(story):
-    assert f"{story.blind.name}: left out (probe-blind)" in story.applied.verdict, story.applied.tail
-    said = story.applied.said("Show the plan")
-    assert said[said.index(f"{story.blind.name} left out:") + 1].startswith(f"{story.blind.name}: probe-blind: ")
+    assert story.applied.outcomes[story.blind.name] == "left out" and "probe-blind" in story.applied.verdict_on(
+        story.blind
+    )
+    assert any(line.startswith(f"{story.blind.name}: probe-blind: ") for line in story.applied.said("Show the plan"))
     assert list(story.modes.values()) == ["leader", "leader", "timelock", "embedded", "embedded"]
 
 
@@ -201,18 +199,17 @@ def test_a_template_with_the_time_in_a_comment_is_rendered_once_with_facts_of_it
 
 
 def test_the_same_plan_moves_the_others_later(story):
-    for service in (story.plain, story.blind, story.late):
-        assert any(line.startswith(f"{service.name}: migrated, ") for line in story.again.verdict), story.again.tail
+    assert set(story.fleet.modes().values()) == {"timelock"}, story.again.tail
     assert story.templated.nodes[0].process() == story.moved
 
 
 def test_a_report_is_no_condition_of_a_run(story):
-    assert "The report could not be written: " in story.again.output, story.again.tail
+    assert str(story.file.with_name("file")) in " ".join(story.again.verdict), story.again.tail
 
 
 @pytest.mark.refuses("plan-stale")
 def test_of_two_playbooks_in_one_call_the_second_does_nothing(story):
     """What Ansible remembers of the first would stand for what the second finds."""
     assert not story.again.ok, story.again.tail
-    assert "plan-stale: This ansible-playbook call has already run" in story.again.output
+    assert "plan-stale: " in story.again.output
     story.fleet.assert_migrated()

@@ -29,6 +29,7 @@ VANISHED = ("a_table_that_is_gone", "a_table_with_both_columns")
 # Before the fleet of all mistakes, whose many databases each look would read.
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("new-but-not-empty", "timelock-behind-backup")
 def test_a_new_service_with_data_and_a_timelock_below_a_store_are_refused_and_an_empty_one_is_left_alone(lab, tmp_path):
     """TimeLock was asked for the namespace after it had lost its data, and the operator has adopted that."""
@@ -47,13 +48,12 @@ def test_a_new_service_with_data_and_a_timelock_below_a_store_are_refused_and_an
         services.write(declare)
         refused = services.refused(asked=(behind.name,))
         assert (_codes(refused, new), _codes(refused, behind)) == (["new-but-not-empty"], ["timelock-behind-backup"])
-        assert "fresh timestamp" in _reasons(refused, behind)[0] and behind.nodes[0].health() is None
+        assert behind.nodes[0].health() is None
         by_hand.store(lab, new.name).forget()
         before = services.look()
         run = services.play("migrate.yml", "--diff", "--limit", new.name)
         assert run.ok and lab.settings.timelock_urls[0] in run.output, run.tail
-        (verdict,) = run.verdict
-        assert verdict.startswith(f"{new.name}: new")
+        assert run.outcomes == {new.name: "new"}
         assert services.look() == before
 
 

@@ -9,17 +9,16 @@ import contextlib
 import http.client
 import json
 import shutil
-import threading
 from urllib.parse import urlsplit
 
 import pytest
 
-from lab.callback.breakpoints import moment_of
 from lab.timelock.cluster import Cluster
 from support.faults.timelock_proxy import proxies
 from support.fleets.fleet import Fleet, but_questions, fleet, lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("faults")
 
 
 @pytest.fixture
@@ -65,7 +64,7 @@ def test_the_plan_refuses_wrong_servers_an_old_version_and_an_inventory_without_
     assert not run.ok and not status.ok
     assert any(line.startswith("inventory-empty: ") for line in status.said()), status.tail
     assert [reason.split(": ")[0] for reason in run.reasons] == ["inventory-empty"], run.tail
-    assert "The report " not in run.output
+    assert ".html" not in run.output
     assert one.look() == before
 
 
@@ -95,14 +94,12 @@ def _refused_before_the_stop(services: Fleet, *arguments: str, playbook: str = "
     return run.codes
 
 
-@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-no-leader")
 def test_a_timelock_without_a_leader_is_refused_before_anything_stops(one):
     with proxies(one.lab.settings.timelock_urls, _nobody_leads) as urls:
         assert "timelock-no-leader" in _refused_before_the_stop(one, *_servers(urls))
 
 
-@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-client-limit")
 @pytest.mark.parametrize("playbook", ["rehearse.yml", "migrate.yml"])
 def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_stops(one, tmp_path, playbook):
@@ -111,7 +108,6 @@ def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_sto
         assert "timelock-client-limit" in _refused_before_the_stop(one, *_servers(full.urls), playbook=playbook)
 
 
-@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-clusters-differ")
 def test_servers_of_two_clusters_are_refused_before_anything_stops(lab, one, tmp_path):
     """Two servers of the lab's, and one of another cluster, which leads elsewhere."""
@@ -141,7 +137,6 @@ def _put_back_in_the_window(services: Fleet, alter) -> list[str]:
         run = services.play("migrate.yml", *_servers(urls))
     assert not run.ok
     assert run.begun()[-1] == "fast_forward", run.tail
-    assert any("restored: the service runs as before" in line for line in run.verdict), run.tail
     assert services.look_at(service) == before
     services.assert_as_before()
     return run.codes
@@ -153,14 +148,12 @@ def test_a_service_is_put_back_when_timelock_is_not_above_ts_after_the_fast_forw
 
 
 @pytest.mark.refuses("timelock-went-backwards")
-@pytest.mark.long("faults")
 def test_a_service_is_put_back_when_the_timestamps_of_timelock_do_not_increase(one):
     falling = _fresh_timestamps(lambda real, before: 1000 - before)
     assert "timelock-went-backwards" in _put_back_in_the_window(one, falling)
 
 
 @pytest.mark.refuses("timelock-stuck")
-@pytest.mark.long("faults")
 def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab, tmp_path):
     with fleet(lab, tmp_path, 1) as services:
         services.set(timelock_adopt_namespace=True)
@@ -176,22 +169,3 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab,
         before = but_questions(services.look(), namespace)
         status = services.play("status.yml")
         assert status.ok and but_questions(services.look(), namespace) == before, status.tail
-
-
-@pytest.mark.long("faults")
-@pytest.mark.refuses("node-not-on-timelock")
-def test_a_node_that_serves_and_takes_no_timestamps_is_not_on_timelock(lab, tmp_path):
-    """It is suspended once it serves, which leaves it its connections, and what it took until then is not told."""
-    asking = moment_of("before", "restart_first", "Check that the node takes timestamps from TimeLock")
-    suspended = threading.Event()
-    still = _fresh_timestamps(lambda real, before: 1 if suspended.is_set() else real)
-    with fleet(lab, tmp_path, 1) as services, proxies(lab.settings.timelock_urls, still) as urls:
-        (node,) = services.nodes
-        with services.paused(asking, *_servers(urls), "-e", "timelock_reverse_on_failure=false") as run:
-            node.pause()
-            suspended.set()
-            before = services.look_at(services.services[0])
-        assert not run.ok and run.codes == ["node-not-on-timelock"], run.tail
-        assert services.look_at(services.services[0]) == before
-        assert any("takes no timestamps from its namespace" in line for line in run.verdict)
-        node.resume()

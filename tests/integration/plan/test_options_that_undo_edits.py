@@ -34,7 +34,7 @@ def test_the_option_is_named_although_it_is_declared_harmless_and_the_run_works_
         services.set(atlasdb_config_harmless_keys=[LEADER_OPTION])
         _restart(node, f"-D{LEADER_OPTION}=https://localhost:3828")
         services.rest()
-        assert f"The Java option {LEADER_OPTION} would undo" in " ".join(services.refused().reasons)
+        assert any("config-invalid: " in reason and LEADER_OPTION in reason for reason in services.refused().reasons)
 
         _restart(node, "")
         services.load(2)
@@ -44,5 +44,5 @@ def test_the_option_is_named_although_it_is_declared_harmless_and_the_run_works_
         services.set(atlasdb_config_harmless_keys=[SERVERS_OPTION], timelock_server_urls=lab.timelock.urls[:2])
         process = node.process()
         run = services.play("server_list.yml")
-        assert f"The Java option {SERVERS_OPTION} would undo" in " ".join(run.reasons), run.tail
+        assert not run.ok and SERVERS_OPTION in " ".join(run.reasons), run.tail
         assert node.process() == process

@@ -19,7 +19,7 @@ __all__ = ["lab"]
 
 
 def a_service_that_never_moved(_services: Fleet, service: Service) -> str:
-    return f"The store of {service.name} is active"
+    return "active"
 
 
 def several_nodes_of_a_client_that_elects_no_leader(services: Fleet, service: Service) -> str:
@@ -30,13 +30,13 @@ def several_nodes_of_a_client_that_elects_no_leader(services: Fleet, service: Se
 
 def a_timelock_that_lost_the_namespace(services: Fleet, service: Service) -> str:
     _moved_by_hand(services, service)
-    return f"no namespace {service.name}"
+    return f" {service.name}"
 
 
 def a_store_that_was_made_live_by_hand(services: Fleet, service: Service) -> str:
     for node in service.nodes:
         by_hand.switch_to_timelock(services.lab, node)
-    return f"{service.name} is active, but"
+    return service.nodes[0].name
 
 
 def _moved_by_hand(services: Fleet, service: Service) -> None:

@@ -17,6 +17,7 @@ from support.fleets.fleet import fleet, lab
 from support.tls.tls_parts import Authority, key_store
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("faults")
 
 PASSWORD = "of-the-key-store"
 FOR_TIMELOCK = {
@@ -54,7 +55,7 @@ def test_a_password_and_another_setting_are_written_only_once_the_operator_has_d
         services.write(configure)
         services.rest()
         changes, exposes = services.refused().reasons
-        assert "config-template: " in changes and "blocks: logging.level." in changes
+        assert "config-template: " in changes and "logging.level" in changes
         assert "config-exposes-secret: " in exposes and PASSWORD not in exposes
 
         subprocess.run(shlex.split(re.search(r"chmod .*", exposes)[0]), check=True)

@@ -35,9 +35,9 @@ def test_a_host_of_two_services_is_refused_and_what_the_run_leaves_keeps_no_othe
         return Run(tmp_path / f"run-{number}", command, (), strict).wait()
 
     run = play(1, "migrate.yml", "--limit", "service3", "-e", "timelock_skip_refusd=true")
-    assert any("h1, h2 is service3 according to group service3, beside" in one for one in run.reasons)
-    assert any("timelock_skip_refusd (-e) is unknown" in line for line in run.said()), run.tail
-    assert any("atlasdb_helth_url (group atlasdb_services) is unknown" in line for line in run.said()), run.tail
+    assert any(all(name in one for name in ("h1", "h2", "service3", "service4")) for one in run.reasons), run.reasons
+    assert any("timelock_skip_refusd" in line and "-e" in line for line in run.said()), run.tail
+    assert any("atlasdb_helth_url" in line and "atlasdb_services" in line for line in run.said()), run.tail
     assert {path.suffix for path in production.glob(".timelock-reports/*")} == {".html", ".json"}
     again = play(2, "status.yml")
     assert any("inventory-vars-disagree" in line for line in again.said()), again.tail

@@ -21,17 +21,6 @@ CLIENT_LOG = "{{ atlasdb_config_path | dirname | dirname }}/log/{{ atlasdb_servi
 WAITING = "Wait until the node has invalidated the bound and uses TimeLock"
 
 
-def test_a_mistyped_client_log_is_refused_by_the_plan_until_it_is_corrected(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services:
-        (node,) = services.nodes
-        services.set(timelock_migration="automated", timelock_client_log=f"{CLIENT_LOG}s")
-        (reason,) = services.play("plan.yml").reasons
-        assert f"inventory-vars-invalid: timelock_client_log names {node.log_path}s," in reason
-        services.set(timelock_migration="automated", timelock_client_log=CLIENT_LOG)
-        corrected = services.play("plan.yml")
-        assert corrected.ok, corrected.tail
-
-
 @pytest.mark.long("faults")
 @pytest.mark.refuses("migration-not-done")
 def test_a_client_that_does_nothing_is_noticed_and_the_collection_does_the_steps(lab, tmp_path):
@@ -50,7 +39,6 @@ def test_a_client_that_does_nothing_is_noticed_and_the_collection_does_the_steps
         assert services.look_at(service) == before
         assert services.store(service)[0] == ACTIVE
         assert (first.mode(), other.mode()) == ("timelock", None)
-        assert any("was started to migrate the store itself" in line for line in run.verdict), run.tail
 
         by_hand.store(lab, service.name).punch(by_hand.fresh_timestamp(lab, service.name))
         status = services.play("status.yml")

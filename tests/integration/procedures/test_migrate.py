@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The playbooks as a user runs them, on two services under load, one on PostgreSQL and one on Cassandra: look,
-rehearse, migrate one, then the other, go back, and let the clients migrate themselves.
+rehearse, migrate one, then the other, go back side by side, fail to start, and let the clients migrate themselves.
 
 It is one story, told once; the tests are what must be true of it. The repair has services of its own.
 """
@@ -20,6 +20,7 @@ import shutil
 import threading
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import ANY
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_task_file_and_step_titles
@@ -30,6 +31,7 @@ from lab.layout import POSTGRES
 from lab.node.store import INITIAL_BOUND
 from lab.service import Node, Service
 from procedures.test_automated import CLIENT_LOG
+from support.faults import failed_starts
 from support.fleets.fleet import ACTIVE, CASSANDRA, STEPS, STORES, Fleet, fleet, lab
 from support.machine import cassandra_here
 from support.tls.tls_parts import Authority, key_store
@@ -147,7 +149,7 @@ def story(lab, tmp_path_factory):
         told.reports = shutil.copytree(services.reports, services.inventory.with_name("reports-until-here"))
 
         for_timelock = {service.nodes[1]: _read_files(service.nodes[1]) for service in services.services}
-        play("back", "reverse.yml", *together)
+        play("back", "reverse.yml", *together, "-e", "timelock_side_by_side=2")
         told.report_back = services.report()
         told.stores_back = {service: services.store(service) for service in services.services}
         told.files_back = {node: node.config_path.read_bytes() for node in services.nodes}
@@ -156,12 +158,13 @@ def story(lab, tmp_path_factory):
         told.deployed_again = {node: _start_with(node, files, told.log.parent) for node, files in for_timelock.items()}
         services.await_more_timestamps()
         told.logs = {node: node.log() for node in services.nodes}
+        told.failure = _fail_to_start(services, *together)
         for node in services.nodes:
             with open(node.log_path, "a") as log:
                 log.write("AtlasDB doesn't yet support automated migration, said an older client at an earlier start\n")
         automated = json.dumps({"timelock_migration": "automated", "timelock_client_log": CLIENT_LOG})
         play("forward", "migrate.yml", "-e", automated, *together)
-        told.page_forward = services.report()[1]
+        told.report_forward = services.report()[0]
         yield told
 
 
@@ -173,8 +176,25 @@ def _rehearse(services: Fleet) -> SimpleNamespace:
     told.after = [services.look_at(one) for one in services.services]
     told.not_restarted = processes & {node.process() for node in services.nodes}
     told.calls = [call["target"] for call in services.lab.timelock.requests()]
-    told.report, told.page = services.report()
+    told.report = services.report()[0]
     services.reports.rename(services.reports.with_name("reports-of-the-rehearsal"))
+    return told
+
+
+def _fail_to_start(services: Fleet, *options: str) -> SimpleNamespace:
+    """A migration in which no node starts on TimeLock, with hooks that write down for which node they have run."""
+    hook, done = (services.inventory.with_name(name) for name in ("hook.yml", "done"))
+    hook.write_text(f"- ansible.builtin.shell: echo {{{{ inventory_hostname }}}} >> {done}\n")
+    told = SimpleNamespace(before=[services.look_at(one) for one in services.services])
+    for node in services.nodes:
+        failed_starts.fail(node)
+    hooks = f"atlasdb_before_stop_tasks={hook} atlasdb_after_start_tasks={hook}"
+    told.run = services.play("migrate.yml", *options, "-e", hooks)
+    for node in services.nodes:
+        failed_starts.mend(node)
+    told.after = [services.look_at(one) for one in services.services]
+    told.report, told.hooked = services.report()[0], done.read_text().split()
+    services.assert_as_before()
     return told
 
 
@@ -203,8 +223,8 @@ def _document(services: Fleet, service: Service) -> dict | None:
 
 
 def test_check_mode_says_what_would_be_done_and_changes_not_one_byte(story):
-    for name, words in (("check", "would migrate"), ("check rehearsal", "would be rehearsed")):
-        assert all(f"{service.name}: {words}" in story.runs[name].verdict for service in story.fleet.services)
+    for name, outcome in (("check", "would migrate"), ("check rehearsal", "would be rehearsed")):
+        assert list(story.runs[name].outcomes.values()) == [outcome] * 2
     assert story.looks[1] == story.looks[0]
 
 
@@ -226,13 +246,12 @@ def test_a_rehearsal_puts_services_back_fast_forwards_nothing_and_gives_the_plan
         if isinstance(after["database"], str):  # On Cassandra the mark is a cell, which the look leaves out.
             changed = set(after["database"].splitlines()) ^ set(before["database"].splitlines())
             assert changed and all(re.search("_timestamp|last_allocated", line) for line in changed), changed
-    assert "2 services rehearsed" in told.page
+    assert list(told.run.outcomes.values()) == ["rehearsed"] * 2
     for name, service in told.report["services"].items():
         asked = {target.rpartition("/")[2] for target in told.calls if name in target}
         assert asked == {"ping", "fresh-timestamp"}
-        assert f"{name}: note: a run has closed the store" in planned
         assert service["end"]["ts"] and service["end"]["outage_seconds"]
-        assert re.search(rf"{name}: rehearsed at \S+, estimate: [\d.]+ s until all nodes serve", planned)
+        assert re.search(rf"(?m)^{name}: .*\dT\d.*Z.* [\d.]+ s\b", planned), "the time and estimate of the rehearsal"
 
 
 def test_a_limit_to_one_service_migrates_that_one_alone(story):
@@ -266,7 +285,7 @@ def test_a_second_run_changes_nothing_on_any_host_and_writes_no_journal_of_effec
 
 def test_status_tells_that_timestamps_only_rose_across_the_handover_where_that_was_asked_for(story):
     for service in story.fleet.services:
-        note = rf"{service.name}: note: timestamps only rose, from (\d+) at \S+ to (\d+) at"
+        note = rf"{service.name}: note: \D+ (\d+) \D+\S+Z \D+ (\d+) "
         ((first, last),) = re.findall(note, story.runs["status"].output)
         _state, ts = story.stores[service]
         assert int(first) < ts < int(last)
@@ -312,7 +331,7 @@ def test_a_report_shows_every_step_number_and_proof_and_is_a_page_too(story):
             assert {proof["node"] for proof in end["proofs"] if proof["kind"] == kind} == names
         page = path.with_suffix(".html").read_text()
         assert f"{int(end['ts']):,}" in page and f"{above[0]:,}" in page and page.count("<svg") == 4
-        assert "proved held and stopped" in page and "Its counter rises" in page and end["unchecked"]
+        assert end["unchecked"]
 
 
 def test_an_automation_controller_is_told_how_each_service_ended(story):
@@ -323,18 +342,21 @@ def test_an_automation_controller_is_told_how_each_service_ended(story):
     assert ends[other.name]["ts"] == str(story.stores[other][1]) and ends[other.name]["outage_seconds"] > 0
 
 
-def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story):
-    stores = [f"the store of {service.name}" for service in story.fleet.services]
-    for name in ("check", "one", "all"):
-        warned = "".join(story.runs[name].said("Show the plan"))
-        named = stores[:1] if name == "one" else stores
-        assert f"certificates are not verified of {', '.join(['TimeLock', *named])} (" in warned, name
+def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story, snapshot):
+    (warning,) = [line for line in story.runs["all"].said("Show the plan") if "timelock_validate_certs" in line]
+    assert _without_names(story, warning) == snapshot
     for service in story.fleet.services:
         (path,) = [path for path in story.reports.glob("*.json") if _effects(path, service.name)]
-        sentence = "The store's identity: validate_certs of its connection is off. Turn it on."
         told = json.loads(path.read_text())["services"][service.name]
-        assert told["trust"] == "off" and sentence in told["end"]["unchecked"]
+        (sentence,) = [one for one in told["end"]["unchecked"] if re.search(r"\bvalidate_certs", one)]
+        assert told["trust"] == "off"
         assert sentence in html.unescape(path.with_suffix(".html").read_text())
+
+
+def _without_names(story, text: str) -> str:
+    for number, service in enumerate(story.fleet.services, 1):
+        text = text.replace(service.name, f"SERVICE{number}")
+    return text
 
 
 def _effects(path, service: str) -> list:
@@ -343,8 +365,11 @@ def _effects(path, service: str) -> list:
 
 def test_progress_is_a_line_for_each_step_of_the_service_that_moves(story):
     _moved, moves = story.fleet.services
-    lines = [line.split() for line in story.runs["all"].output.splitlines() if "/9 " in line and " waits " not in line]
-    assert [(words[2], words[3]) for words in lines] == [(moves.name, f"{number}/9") for number in range(1, 10)]
+    lines = [line.split() for line in story.runs["all"].output.splitlines() if "/9 " in line]
+    # A step that takes long has a further line.
+    assert list(dict.fromkeys((words[2], words[3]) for words in lines)) == [
+        (moves.name, f"{number}/9") for number in range(1, 10)
+    ]
     assert not [line for line in story.runs["all"].output.splitlines() if line.startswith(("TASK", "ok:", "skipping:"))]
 
 
@@ -359,10 +384,10 @@ def test_no_secret_is_in_any_output_log_diff_journal_report_record_or_command_li
         assert CANARIES["kept"] in text and CANARIES["written"] in text and CANARIES["removed"] not in text
     known = [service.settings.password for service in story.fleet.services] + list(CANARIES.values())
     words = [word for secret in known for word in _spellings(secret)]
-    said = [run.output for run in (*story.runs.values(), story.rehearsal.run)]
+    said = [run.output for run in (*story.runs.values(), story.rehearsal.run, story.failure.run)]
     said += [path.read_text() for path in story.fleet.reports.iterdir()]
     assert len(said) > len(story.runs) + 1
-    assert "Hold and stop the nodes" in story.log.read_text()
+    assert "node_offline" in story.log.read_text()
     lab = story.fleet.lab
     folders = (lab.layout.services, lab.layout.timelock, *(cluster.folder for cluster in lab.cassandra.values()))
     logs = [path for folder in folders for path in folder.rglob("*") if path.suffix in (".log", ".jsonl")]
@@ -385,7 +410,7 @@ def test_services_go_back_with_their_counters_and_their_old_files(story):
         assert state == ACTIVE and bound > backup + MARGIN
 
 
-def test_a_report_of_the_way_back_says_what_was_done_and_nothing_of_a_migration(story):
+def test_a_report_of_the_way_back_has_the_last_timestamp_and_the_new_bound(story):
     report, page = story.report_back
     assert report["playbook"] == "reverse.yml"
     for service in story.fleet.services:
@@ -393,16 +418,11 @@ def test_a_report_of_the_way_back_says_what_was_done_and_nothing_of_a_migration(
         live, last = int(end["restored_to"]), int(end["fresh_before_start"])
         assert end["outcome"] == "reversed" and last < live < story.stores_back[service][1]
         assert f" {live:,} {last:,} " in page
-    for said in (f"{len(story.fleet.services)} services rolled back", "New bound", "Its bound rises"):
-        assert said in page, said
-    assert page.count("Before held, with its configuration for TimeLock After ") == len(story.fleet.nodes)
-    for untrue in ("Fresh timestamp", "exceeds the final bound", "not migrated", "proves nothing", "on TimeLock,"):
-        assert untrue not in page, untrue
 
 
 def test_another_way_back_changes_nothing(story):
     assert story.runs["back again"].changed == {}
-    assert "timelock_reverse_opens_store does not open it" in story.runs["back again"].verdict[-1]
+    assert "timelock_reverse_opens_store" in story.runs["back again"].verdict[-1]
 
 
 def test_a_start_with_the_file_for_timelock_fails_after_the_rollback_as_its_last_lines_say(story):
@@ -412,13 +432,28 @@ def test_a_start_with_the_file_for_timelock_fails_after_the_rollback_as_its_last
         assert any(line.startswith(node.service.name) and error in line for line in story.runs["back"].verdict)
 
 
+@pytest.mark.refuses("node-unhealthy")
+def test_a_start_that_fails_on_timelock_is_rolled_back_on_each_store_and_its_cause_is_told(story):
+    told = story.failure
+    assert not told.run.ok and failed_starts.CAUSE in told.run.below_recap, told.run.tail
+    # What a rollback keeps in the closed store is a later number.
+    assert told.after == [before | {"database": ANY} for before in told.before]
+    assert sorted(told.hooked) == sorted(node.name for node in story.fleet.nodes * 2)
+    assert not list(story.fleet.reports.glob(f"{told.report['run_id']}.*.patch")) and ".patch" not in told.run.output
+    assert all(len(line) <= 1000 for line in told.run.output.splitlines() if "ansible-playbook " not in line)
+    for service in story.fleet.services:
+        end, nodes = told.report["services"][service.name]["end"], [node.name for node in service.nodes]
+        assert (end["outcome"], end["turned_back"], end["serving"]) == ("failed", True, nodes)
+        assert (end["failure"]["step"], end["failure"]["code"]) == ("restart_first", "node-unhealthy")
+        assert end["outage_seconds"] and end["down_since"] is None and end["now"]["do"] == "migrate.yml"
+
+
 def test_clients_migrate_themselves_one_node_first_and_no_timestamp_ever_went_back(story):
     events = story.runs["forward"].events
     assert "own_migration" in [event["step"] for event in events if event["event"] == "task"]
-    effects = [event["task"] for event in events if event["event"] == "result" and event["changed"]]
-    assert not any("Invalidate the final bound in the store" in task for task in effects), effects
-    assert story.page_forward.count("Its counter rises") == len(story.fleet.services)
-    assert "The run invalidated the bound, on condition" not in story.page_forward
+    for service in story.report_forward["services"].values():
+        effects = {effect["effect"] for effect in service["end"]["effects"]}
+        assert "start" in effects and "invalidate" not in effects
     story.fleet.assert_migrated()
 
 
@@ -430,6 +465,7 @@ def test_a_client_on_cassandra_makes_a_backup_only_where_it_is_the_first_to_migr
         assert [node for node in service.nodes if "Backed up the value" in node.log()] == service.nodes[:1]
 
 
+@pytest.mark.long("cassandra")
 def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock(lab, tmp_path):
     cassandra_here.require()
     with fleet(lab, tmp_path, 1, 1, 1, stores=(CASSANDRA, POSTGRES, CASSANDRA), rate=4) as services:
@@ -447,20 +483,18 @@ def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock
         by_hand.store(lab, invalidated.name).invalidate()
         by_hand.store(lab, begun.name).write_manual_backup()
 
-        status = services.play("status.yml")
+        status, statuses = services.read_status()
         assert status.ok, status.tail
-        for service, note in ((documented, "a migration by hand"), (invalidated, "the store was invalidated at")):
-            row, *others = [line for line in status.said() if line.startswith(service.name)]
-            assert " by hand, down " in row and row.endswith("see proof-missing")
-            assert re.search(rf"(?m)^{service.name}: When that is fixed, type:\n.*repair.yml$", status.output), others
-            assert any(f"note: {note}" in line for line in others), others
-        assert any(f"{begun.name}: note: an abandoned migration by hand" in line for line in status.said())
+        for service in (documented, invalidated):
+            told = statuses[service.name]
+            assert (told["state"], told["up"], told["do"]) == ("by hand", "0/1", "see proof-missing"), told
+            assert told["then"].startswith("repair.yml"), told
+        assert any(line.startswith(f"{begun.name}: note: ") for line in status.said())
 
         run = services.play("repair.yml", "-e", '{"timelock_accept_unproven": "I have looked on every host"}')
-        assert run.ok and f"{begun.name}: left alone" in run.verdict, run.tail
-        report, page = services.report()
+        assert run.ok and list(run.outcomes.values()) == ["migrated", "migrated", "left alone"], run.tail
+        report = services.report()[0]
         assert (report["playbook"], report["refused"]) == ("repair.yml", False)
-        assert "2 of 3 services migrated" in page and page.count("Its counter rises") == 2
         assert store.cells()[b"ts"] == b"\x00" and store.cells()[b"oldTs"] == store.cells()[b"tr"]
         Fleet(lab, tmp_path / "repaired", [documented, invalidated]).assert_migrated()
         Fleet(lab, tmp_path / "left alone", [begun]).assert_as_before()

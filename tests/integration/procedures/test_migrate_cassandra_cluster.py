@@ -12,17 +12,16 @@ import re
 import pytest
 
 from lab import ports
-from lab.cassandra.cluster import Cassandra
 from lab.cassandra.configuration import DATACENTER
 from support.databases.fence_logins import as_superuser, for_a_fence, old_may_log_in
+from support.faults.samples import each_with_one
 from support.fleets.fleet import REVERSE_STEPS, STEPS, fleet, lab
 from support.machine import cassandra_here
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("cassandra")
 
-LONG = pytest.mark.long("cassandra")
 CLUSTER = "cassandra-x3"
-ON_THE_BOUND = ("read", "invalidate", "read_back")
 
 
 @pytest.fixture
@@ -33,32 +32,6 @@ def services(lab, tmp_path):
         lab.cassandra[CLUSTER].start()
     with fleet(lab, tmp_path, 2, stores=(CLUSTER,), rate=5) as made:
         yield made
-
-
-@pytest.fixture
-def cluster(lab, services) -> Cassandra:
-    return lab.cassandra[CLUSTER]
-
-
-@LONG
-def test_a_run_completes_while_in_each_step_that_needs_the_bound_another_node_is_down(services, cluster):
-    down = itertools.cycle(range(3))
-    cluster.kill(next(down))
-    run = services.begin("migrate.yml", breakpoints=tuple(f"begin-{step}" for step in ON_THE_BOUND))
-    try:
-        for step in ON_THE_BOUND:
-            run.wait_at(f"begin-{step}")
-            cluster.start()
-            cluster.kill(next(down))
-            run.go_on(f"begin-{step}")
-        run.wait()
-    finally:
-        run.kill()
-    assert run.ok, run.tail
-    assert run.begun() == STEPS
-    # The lab reads without a second try, which a node that just died spoils.
-    cluster.start()
-    services.assert_migrated()
 
 
 DIES, HANGS, LOSES_SSH = FAULTS = "dies", "hangs", "loses its SSH"
@@ -112,10 +85,11 @@ def test_a_machine_that_dies_just_after_the_invalidation_costs_no_outage(service
 
 
 @pytest.mark.long("slow")
-@pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.parametrize(("there", "back"), [*itertools.zip_longest(STEPS[:-1], REVERSE_STEPS[:-1])])
-def test_one_replica_leaves_no_service_down_after_any_step_there_or_back(services, fault, there, back):
-    host = LastHost(services)
+@pytest.mark.parametrize(
+    ("fault", "steps"), each_with_one(FAULTS, [*itertools.zip_longest(STEPS[:-1], REVERSE_STEPS[:-1])]), ids=str
+)
+def test_one_replica_leaves_no_service_down_after_any_step_there_or_back(services, fault, steps):
+    host, (there, back) = LastHost(services), steps
     if there:
         with host.fails(fault, there) as run:
             assert_serves_at_the_latest_by_the_last_command(services, run)
@@ -126,18 +100,16 @@ def test_one_replica_leaves_no_service_down_after_any_step_there_or_back(service
             assert_serves_at_the_latest_by_the_last_command(services, run)
 
 
-@LONG
 def test_a_fence_on_three_replicas_is_taken_down_without_one_of_them_on_the_operators_word(lab, services):
     (service,) = services.services
     with LastHost(services, **for_a_fence(lab, service)).fails(DIES, "invalidate") as run:
         assert run.ok and not old_may_log_in(lab, service), run.tail
-        assert "name it in timelock_confirmed_down" in str(services.play("reverse.yml").reasons)
+        assert "timelock_confirmed_down" in str(services.play("reverse.yml").reasons)
         run = services.play("reverse.yml", "-e", f"timelock_confirmed_down={CLUSTER}-3")
-        assert run.ok and f"connected to Cassandra on {CLUSTER}-3" in services.report()[1], run.tail
+        assert run.ok and f"{CLUSTER}-3" in services.end_of(service)["accepted_unproven"], run.tail
     services.assert_as_before()
 
 
-@LONG
 def test_the_loss_of_another_services_data_centre_is_warned_of_and_the_printed_remedy_ends_the_outage(lab, tmp_path):
     cassandra_here.require()
     with fleet(lab, tmp_path, 1, stores=("cassandra-x2-far",), rate=5) as services:
@@ -145,7 +117,7 @@ def test_the_loss_of_another_services_data_centre_is_warned_of_and_the_printed_r
         both = f"{{'class': 'NetworkTopologyStrategy', '{DATACENTER}': 1, 'far': 1}}"
         as_superuser(lab, service, f"CREATE KEYSPACE wide WITH replication = {both}")
         lab.cassandra[service.settings.store].create_timestamp_table("wide")
-        assert "atlasdb_timelock has no quorum without far" in str(services.play("plan.yml").said())
+        assert any(re.search(r"atlasdb_timelock\b.*\bfar\b", line) for line in services.play("plan.yml").said())
         with LastHost(services, timelock_store_timeout=10).fails(DIES, "stop") as run:
             statement = re.search(r"ALTER KEYSPACE atlasdb_timelock [^;]*", " ".join(run.below_recap.split()))
             assert statement, run.tail

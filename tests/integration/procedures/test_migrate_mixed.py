@@ -25,8 +25,7 @@ def test_one_run_migrates_services_on_two_stores_and_their_clients_find_the_work
         services.set(timelock_waves=[2])
         run = services.migrate()
         assert run.begun() == STEPS
-        for service in services.services:
-            assert any(line.startswith(f"{service.name}: migrated") for line in run.verdict), run.verdict
+        assert list(run.outcomes.values()) == ["migrated"] * 2
         services.assert_migrated()
         for node in (node for node in services.nodes if node.service.store != POSTGRES):
             assert "Didn't backup, because there is already a valid backup of" in node.log(), node.name

@@ -8,8 +8,6 @@ from __future__ import annotations
 import contextlib
 import itertools
 import json
-import os
-import random
 import socket
 import subprocess
 import tempfile
@@ -26,6 +24,7 @@ from lab.lab import Lab
 from lab.service import Service
 from support.databases import fence_logins
 from support.faults import failed_starts
+from support.faults.samples import some
 from support.fleets import option_pairs as drawn
 from support.fleets.fleet import CASSANDRA, Fleet, Run, fleet, lab
 from support.machine import cassandra_here
@@ -33,9 +32,8 @@ from support.machine import cassandra_here
 __all__ = ["lab"]
 
 DRAWS = list(drawn.draws())
-_OTHERS = random.Random(int(os.environ["FIRST_SEED"])).sample(DRAWS[1:], 3)
-CHOSEN = [draw for draw in DRAWS if draw in (DRAWS[0], *_OTHERS) or os.environ.get("ALL_CASES")]
-"""The first fleet, which tries the most pairs, and three others that follow from FIRST_SEED; with ALL_CASES=1, all."""
+CHOSEN = [DRAWS[0], *some(DRAWS[1:])]
+"""The first fleet, which tries the most pairs, and another."""
 
 NODES = 3
 GATE = "127.0.0.1"

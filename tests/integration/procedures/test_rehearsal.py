@@ -26,7 +26,7 @@ def test_one_node_at_a_time_needs_a_node_to_spare_never_has_two_down_and_stops_t
         three, two = services.services
         services.rest()
         (reason,) = services.refused(*ROLLING, playbook="rehearse.yml").reasons
-        assert reason.startswith(f"{two.name}: rehearsal-needs-outage: The service {two.name} needs 2 of its 2 nodes")
+        assert reason.startswith(f"{two.name}: rehearsal-needs-outage: ")
 
         services.load(2)
         seen, hook = tmp_path / "seen", tmp_path / "hook.yml"
@@ -62,7 +62,6 @@ def test_a_rehearsal_shows_a_start_that_writes_over_the_hold_and_one_that_reads_
 
         assert not run.ok
         for service, code in zip(services.services, ("config-rewritten", "hold-impossible"), strict=True):
-            assert any(line.startswith(f"{service.name}: failed, and is up") for line in run.verdict), run.tail
-            said = f"{service.name}: in step '4/6 Try to start the held nodes': {code}"
-            assert any(line.startswith(said) for line in run.verdict), run.tail
+            end = services.end_of(service)
+            assert (end["outcome"], end["failure"]["code"]) == ("failed", code), run.tail
         services.assert_as_before()

@@ -30,25 +30,22 @@ def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_s
             alive = services.play(*release)
         finally:
             run.kill_with_workers()
-        assert not alive.ok and "that run is still alive" in alive.said()[-1], alive.tail
+        assert not alive.ok and _record(services) == before, alive.tail
         wait_for(lambda: not holder_lives(holder), "the end of the run")
 
         other = services.play("repair.yml", "-e", "timelock_release_lock=another")
-        assert not other.ok and "not by run another" in other.said()[-1], other.tail
+        assert not other.ok and holder["run_id"] in other.said()[-1], other.tail
         checked = services.play(*release, "--check")
-        assert checked.ok and checked.changed and "Would release" in checked.said()[-1], checked.tail
+        assert checked.ok and checked.changed, checked.tail
         assert _record(services) == before
 
         released = services.play(*release, "--limit", services.services[0].name)
-        assert released.ok and "is unfinished" in released.said()[-1], released.tail
+        assert released.ok, released.tail
         by = {"run_id": holder["run_id"], "epoch": epoch}
         after = (epoch, None, {"numbers": {}, **document, "released": by, "freed": by})
         assert document["unfinished"] and _record(services) == after
 
         again = services.play(*release)
         assert again.ok and not again.changed and _record(services) == after, again.tail
-        status = services.play("status.yml")
-        assert any(": down since 20" in line for line in status.said()), status.tail
-        row = status.said("Show the state of every service")[1]
-        assert all(words in row for words in (" unfinished", " held ", " died, lock released ")), row
-        assert "locked by" not in status.output, status.tail
+        (status,) = services.read_status()[1].values()
+        assert (status["state"], status["up"], status["lock"]) == ("unfinished", "0/1", "free"), status

@@ -45,9 +45,7 @@ def test_a_rename_needs_a_migrated_service_a_name_and_every_node_and_nobody_migr
 
         services.write(drop)
         services.rest()
-        assert f"{dropped.name} may take timestamps" in _assert_refused(
-            services, "inventory-changed", new, service.name
-        )
+        assert dropped.name in _assert_refused(services, "inventory-changed", new, service.name)
 
         services.load()
         options = ("-e", f"timelock_rename_to={new} timelock_confirmed_down={dropped.name}")

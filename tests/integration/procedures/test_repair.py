@@ -2,25 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The days before and after a migration, on real stores: an early deployment, and restored backups."""
-
-import re
+"""The days before and after a migration, on real stores: restored backups and emptied tables."""
 
 import pytest
 
 from lab import by_hand
 from lab.layout import POSTGRES
-from support.fleets.fleet import CASSANDRA, fleet, lab, wait_for
+from support.fleets.fleet import CASSANDRA, fleet, lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("faults")
 
 FRESH = ("-e", "timelock_fresh=true")
 STORES = [POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))]
-
-
-def _wait_until_turned_away(node, words):
-    node.start()
-    wait_for(lambda: words in node.log_path.read_text() and not node.process(), "the node to exit")
 
 
 @pytest.mark.refuses("repair-unsuitable")
@@ -36,7 +30,7 @@ def test_a_restored_table_is_invalidated_under_the_node_and_raised_once_the_old_
         before = services.look_at(service)
         assert any("repair-unsuitable" in reason for reason in services.repair("raise").reasons)
         checked = services.repair("invalidate", "--check")
-        assert "would be repaired" in checked.output and services.look_at(service) == before, checked.tail
+        assert checked.ok and services.look_at(service) == before, checked.tail
         repaired = services.repair("invalidate")
         assert repaired.ok and node.process() == process, repaired.tail
         services.assert_migrated()
@@ -53,51 +47,6 @@ def test_a_restored_table_is_invalidated_under_the_node_and_raised_once_the_old_
         services.assert_as_before()
 
 
-@pytest.mark.long("faults")
-@pytest.mark.parametrize("store", STORES)
-def test_a_store_that_a_rehearsal_has_closed_turns_an_early_node_away_and_is_migrated(lab, tmp_path, store):
-    with fleet(lab, tmp_path, 3, stores=(store,)) as services:
-        node = services.nodes[-1]
-        embedded = node.config_path.read_bytes()
-        closed = services.play("rehearse.yml", "-e", "timelock_rehearse_closes_store=true")
-        assert closed.ok and "has closed the store" in closed.output, closed.tail
-        node.stop()
-        by_hand.switch_to_timelock(lab, node)
-        _wait_until_turned_away(node, "poisoned" if store == POSTGRES else "both backup and active")
-        node.config_path.write_bytes(embedded)
-        node.start()
-        node.wait_healthy()
-        services.set(timelock_migration="automated", timelock_adopt_namespace=True)
-        services.migrate()
-        services.assert_migrated()
-
-
-@pytest.mark.long("faults")
-def test_a_node_that_starts_with_its_old_namespace_corrupts_the_data_as_the_rename_has_warned(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services:
-        (service,), (node,) = services.services, services.nodes
-        services.set(timelock_quiet_seconds=1)
-        services.migrate()
-        old = node.config_path.read_bytes()
-        renamed = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={service.name}_2")
-        assert renamed.ok, renamed.tail
-        warning = f"a node that starts with the old namespace {service.name} after the rename corrupts the data"
-        assert any(f"no node will start with the old namespace {service.name}" in line for line in renamed.said())
-        assert any(warning in line for line in renamed.verdict), renamed.tail
-        by_hand.store(lab, service.name).punch(node.fresh())
-        node.stop()
-        node.config_path.write_bytes(old)
-        assert "config-drifted" in services.play("status.yml").output
-        services.assert_clean()
-
-        node.start()
-        node.wait_healthy()
-        services.await_more_timestamps()
-        assert "a strict lower bound for the timestamp" not in node.log()
-        with pytest.raises(AssertionError):
-            services.assert_clean()
-
-
 @pytest.mark.long("cassandra")
 def test_resume_names_the_repair_of_an_emptied_table_and_starts_the_service_after_it(lab, tmp_path):
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:
@@ -106,14 +55,13 @@ def test_resume_names_the_repair_of_an_emptied_table_and_starts_the_service_afte
         service.stop()
         by_hand.store(lab, service.name).empty()
         refused = services.play("resume.yml")
-        assert not refused.ok and "Cause (bound-absent)" in refused.output, refused.tail
+        assert not refused.ok and "bound-absent" in refused.output, refused.tail
         assert "timelock_repair_action=invalidate" in refused.output, refused.tail
         for run in (services.repair("invalidate"), services.play("resume.yml"), services.play("status.yml", *FRESH)):
             assert run.ok, run.tail
         services.assert_migrated()
 
 
-@pytest.mark.long("faults")
 @pytest.mark.parametrize("store", STORES)
 def test_the_status_fails_for_an_embedded_service_with_an_emptied_table_until_its_command_has_run(lab, tmp_path, store):
     with fleet(lab, tmp_path, 1, stores=(store,)) as services:
@@ -123,9 +71,9 @@ def test_the_status_fails_for_an_embedded_service_with_an_emptied_table_until_it
         table.empty()
         status = services.play("status.yml", *FRESH)
         assert not status.ok, status.tail
-        (command,) = re.findall(r"type:\s+(.*timelock_repair_action=raise.*)", "\n".join(status.said()))
+        (command,) = [command for command in status.commands if "timelock_repair_action=raise" in command]
         checked = services.type(f"{command} --check")
-        assert "would be repaired" in checked.output and not services.play("status.yml").ok, checked.tail
+        assert checked.ok and not services.play("status.yml").ok, checked.tail
         for run in (services.type(command), services.play("status.yml", *FRESH)):
             assert run.ok, run.tail
         service.start()

@@ -6,18 +6,17 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
 from lab.cassandra.snapshots import Snapshot
 from support.databases.postgres_tools import call_postgres_tool, drop_schemas_and_load
-from support.fleets.fleet import ACTIVE, CASSANDRA, Fleet, Run, fleet, lab
+from support.faults.samples import some
+from support.fleets.fleet import ACTIVE, CASSANDRA, Fleet, fleet, lab
 
 __all__ = ["lab"]
 
+STATUS = ("status.yml", "-e", "timelock_fresh=true")
 LEAVES_OPEN = ("-e", "timelock_rehearse_closes_store=false")
-START_BY_HAND = "On the host of"
 
 
 def _rehearse_and_stop(services: Fleet, *options: str) -> int:
@@ -31,16 +30,11 @@ def _rehearse_and_stop(services: Fleet, *options: str) -> int:
     return last
 
 
-def _read_status(services: Fleet) -> Run:
-    return services.play("status.yml", "-e", "timelock_fresh=true")
-
-
 def _type_printed_repair(services: Fleet, action: str) -> None:
     """The status must fail, and print this repair and no start."""
-    status = _read_status(services)
+    status = services.play(*STATUS)
     assert not status.ok, status.tail
-    assert START_BY_HAND not in status.output, status.tail
-    (command,) = re.findall(r"(?m)^ *(.*ansible-playbook .*)$", "\n".join(status.said()))
+    (command,) = status.commands
     assert f"timelock_repair_action={action}" in command, status.tail
     repaired = services.type(command)
     assert repaired.ok, repaired.tail
@@ -52,13 +46,13 @@ def _assert_embedded_service_is_repaired(services: Fleet, last_issued: int) -> N
     assert state == ACTIVE
     assert bound < last_issued, "a start on this bound would have been harmless"
     _type_printed_repair(services, "raise")
-    status = _read_status(services)
+    status = services.play(*STATUS)
     assert status.ok, status.tail
     services.assert_as_before()
 
 
 @pytest.mark.long("faults")
-@pytest.mark.parametrize("playbook", ["rehearse.yml", "migrate.yml"])
+@pytest.mark.parametrize("playbook", some(["rehearse.yml", "migrate.yml"]))
 def test_a_database_that_was_dumped_and_loaded_whole_is_recorded_and_no_later_stop_is_an_alarm(lab, tmp_path, playbook):
     with fleet(lab, tmp_path, 1) as services:
         (service,) = services.services
@@ -70,7 +64,7 @@ def test_a_database_that_was_dumped_and_loaded_whole_is_recorded_and_no_later_st
         service.wait_healthy()
         services.await_more_timestamps()
 
-        status, process = _read_status(services), service.nodes[0].process()
+        status, process = services.play(*STATUS), service.nodes[0].process()
         (command,) = status.commands
         assert status.ok and "timelock_repair_action=accept" in command, status.tail
         assert services.type(f"{command} --check").ok, status.tail
@@ -79,8 +73,8 @@ def test_a_database_that_was_dumped_and_loaded_whole_is_recorded_and_no_later_st
         assert services.type(command).changed == {}
 
         service.stop()
-        status = _read_status(services)
-        assert status.ok and "moved" not in " ".join(status.said()), status.tail
+        status = services.play(*STATUS)
+        assert status.ok and "timelock_repair_action" not in status.output, status.tail
         service.start()
         service.wait_healthy()
 
@@ -123,7 +117,7 @@ def test_a_dump_with_an_older_record_replaces_both_schemas_of_a_migrated_service
 
 
 @pytest.mark.long("cassandra")
-@pytest.mark.parametrize("options", [(), LEAVES_OPEN], ids=["closing", "open"])
+@pytest.mark.parametrize("options", some([(), LEAVES_OPEN]), ids=str)
 def test_a_snapshot_of_the_services_tables_undoes_a_rehearsal_and_the_status_prints_the_raise(lab, tmp_path, options):
     """The tables keep their ids, so only the record's numbers show this restore."""
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:

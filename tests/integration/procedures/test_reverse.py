@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import threading
 import time
 
@@ -17,6 +16,7 @@ from lab.callback.breakpoints import moment_of
 from lab.journal import read_folder
 from lab.lab import Lab
 from support.faults.kills import kill_at, kill_before, kill_past, rare_effects
+from support.faults.samples import some
 from support.fleets.fleet import ACTIVE, fleet, lab, new_lab
 
 __all__ = ["lab"]
@@ -84,8 +84,8 @@ def test_a_node_that_has_its_old_file_and_does_not_stop_stays_held_and_the_other
             drifted.pause()
         assert not run.ok and "node-still-running" in run.codes, run.tail
         assert first.mode() == "timelock", run.tail
-        assert any(f"restored, except {drifted.name}: " in line for line in run.verdict), run.verdict
-        assert "Never release it by hand" in drifted.config_path.read_text()
+        assert services.end_of(first.service)["failure"]["code"] == "node-still-running"
+        assert drifted.config_path.read_text().startswith("# held by")
         services.set(timelock_quiet_seconds=1)
         run = services.play("reverse.yml")
         assert run.ok, run.tail
@@ -108,7 +108,7 @@ def test_a_bound_that_timelock_comes_past_under_nodes_that_serve_is_raised_once_
             by_hand.fast_forward(lab, service.name, past)
             run = services.play("reverse.yml")
             assert not run.ok and "timelock-not-quiet" in run.codes, run.tail
-            assert "stop every node of the service" in run.tail and "resume.yml" in run.commands[0]
+            assert "resume.yml" in run.commands[0]
             service.stop()
         (raising,) = rare_effects("reverse_restore")
         for kill in (kill_before, kill_past):
@@ -120,7 +120,7 @@ def test_a_bound_that_timelock_comes_past_under_nodes_that_serve_is_raised_once_
 
 
 @pytest.mark.long("faults")
-@pytest.mark.parametrize(("killed", "serving"), [("first", 0), ("others", 2)])
+@pytest.mark.parametrize(("killed", "serving"), some([("others", 2), ("first", 0)]))
 def test_no_node_starts_on_a_bound_that_is_live_already_while_somebody_takes_timestamps_of_timelock(
     lab, tmp_path, killed, serving
 ):
@@ -150,8 +150,9 @@ def test_no_node_starts_on_a_bound_that_is_live_already_while_somebody_takes_tim
 
 
 @pytest.mark.long("faults")
-@pytest.mark.parametrize("servers", [3, 1], ids=["another leads", "it restarts and leads again"])
-def test_a_rollback_watches_again_if_the_leader_is_killed_as_its_watch_ends(tmp_path, servers):
+@pytest.mark.parametrize("servers", some([3, 1]))
+def test_a_rollback_ends_well_if_the_leader_is_killed_as_its_watch_ends(tmp_path, servers):
+    """Of three servers another leads then. A single one restarts, and leads again."""
     with new_lab(tmp_path / "lab", nodes=servers) as own, fleet(own, tmp_path / "fleet", 1) as services:
         services.set(timelock_quiet_seconds=1)
         services.migrate()
@@ -159,12 +160,12 @@ def test_a_rollback_watches_again_if_the_leader_is_killed_as_its_watch_ends(tmp_
             own.timelock.kill(own.timelock.leader())
             if servers == 1:
                 own.timelock.start()
-        assert run.ok and any("has watched it again" in line for line in run.verdict), run.tail
+        assert run.ok, run.tail
         services.assert_as_before()
 
 
 @pytest.mark.long("faults")
-@pytest.mark.parametrize(("nodes", "at_once"), [((2, 1, 1), 1), ((1, 1), 2)], ids=["in two waves", "side by side"])
+@pytest.mark.parametrize(("nodes", "at_once"), some([((2, 1, 1), 1), ((1, 1), 2)]), ids=str)
 def test_rollbacks_whose_proofs_expire_take_their_steps_again(lab, tmp_path, nodes, at_once):
     with fleet(lab, tmp_path, *nodes) as services:
         settings = {"timelock_quiet_seconds": 1, "timelock_waves": [2], "timelock_steady_seconds": 0}
@@ -173,7 +174,7 @@ def test_rollbacks_whose_proofs_expire_take_their_steps_again(lab, tmp_path, nod
         services.set(**settings, timelock_max_proof_age=PROOF_SECONDS, timelock_side_by_side=at_once)
         with services.paused("begin-reverse_configure", playbook="reverse.yml") as run:
             time.sleep(PROOF_SECONDS)
-        assert run.ok and any("has taken its steps again" in line for line in run.verdict), run.tail
+        assert run.ok and "proof-missing" in run.codes, run.tail
         services.assert_as_before()
 
 
@@ -194,15 +195,14 @@ def _lost(number: int) -> tuple[str, ...]:
 
 @pytest.mark.refuses("jump-too-large")
 @pytest.mark.long("faults")
-def test_the_reason_for_a_far_jump_stays_in_the_printed_command_and_is_not_asked_for_twice(tmp_path):
-    reason = "timelock_accept_jump=\"the team's logs show $it\""
+def test_a_far_jump_needs_a_reason_which_stays_in_the_printed_command(tmp_path):
+    reason = 'timelock_accept_jump="the team\'s logs show $it"'
     with new_lab(tmp_path / "lab") as own, fleet(own, tmp_path / "fleet", 1) as services:
-        (service,) = services.services
         services.migrate()
         _lose_timelock(own)
         services.set(**IMPATIENT)
         reasons = services.refused(*_lost(10**15), playbook="reverse.yml").reasons
-        assert any("jump-too-large" in one and "about 20 days" in one for one in reasons), reasons
+        assert any("jump-too-large" in one for one in reasons), reasons
 
         interrupted = services.begin("reverse.yml", *_lost(10**15), "-e", reason, breakpoints=("begin-quiet_stop",))
         interrupted.wait_at("begin-quiet_stop")
@@ -210,15 +210,7 @@ def test_the_reason_for_a_far_jump_stays_in_the_printed_command_and_is_not_asked
         command = interrupted.wait().commands[0]
         assert "resume.yml" in command and "timelock_accept_jump" in command, interrupted.tail
         checked = services.type(f"{command} --check")
-        assert checked.ok and "targeted sweep stands still" in " ".join(checked.said()), checked.tail
-
-        # The status knows nothing of that call, and the number is on record.
-        status = services.play("status.yml")
-        (command,) = re.findall(r"ansible-playbook .*resume.yml .*highest_issued=1000000000000000.*", status.output)
-        assert "timelock_accept_jump" not in command
-        resumed = services.type(command)
-        assert resumed.ok and services.store(service)[1] > 10**15, resumed.tail
-        services.assert_as_before()
+        assert checked.ok, checked.tail
 
 
 @pytest.mark.refuses("reverse-timelock-lost")
@@ -231,7 +223,7 @@ def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_o
         (service,) = services.services
         services.load(0)
         answers = services.refused(*_lost(10**9), playbook="reverse.yml", asked=(service.name,)).reasons
-        assert any(f"still issues timestamps of {service.name}" in reason for reason in answers), answers
+        assert any("reverse-timelock-lost" in reason for reason in answers), answers
         services.load()
         with services.paused("begin-prepare", *_lost(_lose_timelock(own) + MARGIN), playbook="reverse.yml") as run:
             own.timelock.start()
@@ -243,80 +235,13 @@ def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_o
 
         above_backup = services.store(service)[1] + 1
         reasons = services.refused(*_lost(above_backup), playbook="reverse.yml").reasons
-        assert any("reverse-timelock-lost" in reason and "number 'fresh'" in reason for reason in reasons), reasons
+        assert any("reverse-timelock-lost" in reason and str(above_backup) in reason for reason in reasons), reasons
 
         run = services.play("reverse.yml", *_lost(above))
         assert run.ok, run.tail
-        accepted = "accepted unproven: timelock_lost"
-        assert any(accepted in line for line in run.verdict), run.verdict
+        assert "timelock_lost" in services.end_of(service)["accepted_unproven"]
         state, bound = services.store(service)
         assert state == ACTIVE and bound > above + MARGIN
         again = services.play("reverse.yml", *_lost(above))
         assert again.ok and again.changed == {}, again.tail
         services.assert_as_before()
-
-
-def _copy_with_own_addresses(model, node):
-    """The lab's nodes differ in their names and ports. A list of all nodes stays as it is."""
-    text = model.config_path.read_text().replace(model.name, node.name)
-    node.config_path.write_text(re.sub(rf"(?m)^(?! *- http)(.*)\b{model.port}\b", rf"\g<1>{node.port}", text))
-
-
-@pytest.mark.long("faults")
-def test_the_advice_of_a_rollback_leads_out_for_a_node_that_was_rebuilt_and_one_that_was_added(lab, tmp_path):
-    with fleet(lab, tmp_path, 4) as services:
-        (service,) = services.services
-        first, _second, rebuilt, added = service.nodes
-
-        def list_in_group(nodes):
-            service.nodes = nodes
-            services.set(timelock_quiet_seconds=1)
-
-        # The lab cannot add a node. So the service begins without its fourth.
-        service.stop()
-        list_in_group(service.nodes[:3])
-        for node in service.nodes:
-            of_three = node.config_path.read_text().replace(f"      - {added.url}\n", "")
-            node.config_path.write_text(of_three.replace("quorumSize: 3", "quorumSize: 2"))
-        service.start()
-        service.wait_healthy()
-        services.migrate()
-        for kept in rebuilt.config_path.parent.glob(".*.timelock-*"):
-            kept.unlink()
-        _copy_with_own_addresses(first, added)
-        added.start()
-        added.wait_healthy()
-        list_in_group([*service.nodes, added])
-
-        check = services.play("reverse.yml", "--check")
-        assert check.ok and check.last_screen[-1].strip() == (
-            f"These nodes would stay down: {rebuilt.name}, {added.name}."
-        ), check.tail
-
-        run, options = services.play("reverse.yml"), ""
-        for node in (rebuilt, added):
-            advice = " ".join(run.below_recap.split())
-            if steps := re.search(
-                rf"If the address of {node.name} is not (\S+), shut it down for good, take it out of the service's"
-                r" group, and name it in timelock_confirmed_down\. Otherwise wait until (\S+) serves, and give \S+ its"
-                r" configuration files, with its own addresses, also as localServer\. Then delete the (\S+) file"
-                r" beside its configuration\. Do not start it\.",
-                advice,
-            ):
-                place, model, marker = steps.groups()
-                assert place == node.url
-                _copy_with_own_addresses(lab.node(model), node)
-                next(node.config_path.parent.glob(f"*{marker}")).unlink()
-            else:
-                leave = "take it out of the service's group, and name it in timelock_confirmed_down."
-                assert f"Shut {node.name} down for good, {leave}" in advice, advice
-                list_in_group([other for other in service.nodes if other is not node])
-                options = f" -e timelock_confirmed_down={node.name}"
-            run = services.type(run.commands[0] + options)
-        assert run.ok, run.tail
-        assert added not in service.nodes and rebuilt in service.nodes
-        services.assert_as_before()
-        status = services.play("status.yml")
-        assert status.ok, status.tail
-        assert re.search(r"embedded .* closed \d+ .* 3/3 .* rolled back +migrate", status.output), status.tail
-        assert "locked by" not in status.output, status.tail

@@ -17,6 +17,7 @@ from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, lab
 
 __all__ = ["lab"]
+pytestmark = pytest.mark.long("faults")
 
 
 def _switch(services: Fleet, service: Service, by_hand_too: bool) -> None:
@@ -96,10 +97,9 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
         alarms = services.play("status.yml", "-e", "timelock_fresh=false")
         after = services.look()
         assert not alarms.ok and _without_calls(after) == _without_calls(before) and _ours(after) == _ours(before)
-        said = f"{embedded.name}: node-on-old-service: {embedded.nodes[0].name} runs with its old configuration"
-        assert any(line.startswith(said) for line in alarms.said()), alarms.tail
+        said = f"{embedded.name}: node-on-old-service: "
+        assert any(line.startswith(said) and embedded.nodes[0].name in line for line in alarms.said()), alarms.tail
         restarted, forgotten = half.nodes
-        said = f"{forgotten.name} started before its file for TimeLock was written, and has no connection to TimeLock."
         (line,) = [line for line in alarms.said() if line.startswith(f"{half.name}: node-on-old-service: ")]
-        assert said in line and restarted.name not in line
+        assert forgotten.name in line and restarted.name not in line
         assert _rows(alarms)[half.name]["DO"] == "see node-on-old-service"

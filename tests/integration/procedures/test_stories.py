@@ -31,9 +31,7 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         plan = services.play("plan.yml")
         assert plan.ok, plan.tail
         call = f"ansible-playbook -i {services.inventory} playbooks"
-        assert [without_variables(line) for line in plan.said("Show the plan")[-4:]] == [
-            "To rehearse first, type:", f"{call}/rehearse.yml", "Then, to migrate, type:", f"{call}/migrate.yml",
-        ]  # fmt: skip
+        assert list(map(without_variables, plan.commands)) == [f"{call}/rehearse.yml", f"{call}/migrate.yml"]
         assert services.look() == before
         services.load()
 

@@ -51,6 +51,7 @@ class Gate:
         wait_for(lambda: all((self._folder / f"{verb}-{node.name}").exists() for node in nodes), f"told to {verb}")
 
 
+@pytest.mark.long("faults")
 def test_with_one_fork_all_nodes_are_on_their_way_at_once_and_the_coordinators_steps_cost_them_nothing(lab, tmp_path):
     with fleet(lab, tmp_path, 3) as services:
         (first, *others), gate, balancer = services.nodes, Gate(tmp_path, services.nodes), Balancer(tmp_path)
@@ -108,5 +109,7 @@ def test_with_one_fork_a_quorum_starts_after_a_rehearsal_and_after_a_failed_star
         for node in services.nodes[:2]:
             failed_starts.fail(node)
         run = services.play("migrate.yml", *ONE_FORK)
-        assert "the run has rolled back" in run.output and failed_starts.CAUSE in "\n".join(run.last_screen), run.tail
+        assert services.end_of(services.services[0])["turned_back"] and failed_starts.CAUSE in "\n".join(
+            run.last_screen
+        ), run.tail
         services.assert_as_before()

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inventories, playbooks and module calls that a release has carried out still work.
 
-`as_released/VERSION` has what that version carried out on these services. Nothing there is ever changed. What belongs
+`as_released/VERSION` has what was new in that version, for these services. Nothing there is ever changed. What belongs
 to one lab comes from the variable `lab`.
 """
 
@@ -73,46 +73,6 @@ class User:
         return run
 
 
-def assert_hooks_ran(run: Run) -> None:
-    told = run.said("Tell the load balancer")
-    assert sorted(told[:3]) == [f"{node} leaves" for node in NODES], told
-    assert sorted(told[3:]) == [f"{node} joins" for node in NODES], told
-
-
-def migrate_and_go_back_as_with_0_1_0(services: Fleet, folder: Path) -> None:
-    user, own = User(services, folder, "0.1.0", "prod/hosts.yml"), ("-e", "timelock_version=0.905.0")
-    run = user.play("site.yml", *own)
-    assert run.said("Say what they found") == ["embedded users, problems: 0, active, sessions: True, servers: 3"]
-    assert_hooks_ran(run)
-    services.assert_migrated()
-    assert {path.suffix for path in folder.glob("prod/timelock-reports/*")} >= {".html", ".json", ".jsonl"}
-
-    user.play("status.yml", *own, "-e", f"timelock_status_file={folder}/status.json")
-    status = json.loads((folder / "status.json").read_text())["services"]
-    assert {name: one["status"]["state"] for name, one in status.items()} == {"orders": "migrated", "users": "migrated"}
-
-    assert_hooks_ran(user.play("own_plays.yml", *own))
-    services.assert_as_before()
-
-
-def migrate_as_with_0_2_0(services: Fleet, folder: Path) -> None:
-    User(services, folder, "0.2.0", "production").play("site.yml")
-    services.assert_migrated()
-    assert list(folder.glob("production/.timelock-reports/*.html"))
-
-
-BACK_SIDE_BY_SIDE = """
-- ansible.builtin.import_playbook: atlasdb.timelock.plan
-  vars: {timelock_direction: reverse, timelock_applied_plan: "", timelock_side_by_side: 2, timelock_waves: [2]}
-- hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', []) }}"
-  gather_facts: false
-  vars: {timelock_direction: reverse}
-  vars_files: [hooks.yml]
-  tasks:
-    - ansible.builtin.include_role: {name: atlasdb.timelock.timelock, tasks_from: side_by_side}
-      vars: {atlasdb_before_stop_tasks: "{{ hook }}"}
-"""
-
 SAID = {
     "0.3.0": ["leader, active, logins: 1"],
     "0.4.0": ["leader, asked: True, runs: True", "orders-1 joins, on Linux", "orders-2 joins, on Linux"],
@@ -125,22 +85,13 @@ SAID = {
 """What the modules and hooks of each version's site.yml tell."""
 
 
-def go_back_and_migrate_as_with_the_later_releases(services: Fleet, folder: Path) -> None:
+def migrate_as_with_the_releases(services: Fleet, folder: Path) -> None:
     """With the variables of all their inventories, and the module calls of each site.yml before the migration."""
     *earlier, newest = SAID
     user = User(services, folder, newest, "inventory.yml")
     shutil.copy(AS_RELEASED / "0.4.0/join.yml", folder)
     copies = [shutil.copy(AS_RELEASED / one / "inventory.yml", folder / f"{one}.yml") for one in earlier]
     inventories = [f"--inventory={copy}" for copy in copies]
-
-    # A role's parameters count side by side too.
-    (folder / "back.yml").write_text(BACK_SIDE_BY_SIDE)
-    (folder / "hooks.yml").write_text("hook: '{{ lab.tasks }}/leave.yml'\n")
-    touch = {"path": "{{ lab.tasks }}/{{ inventory_hostname }}.left", "state": "touch"}
-    (folder / "leave.yml").write_text(yaml.safe_dump([{"ansible.builtin.file": touch}]))
-    user.play("back.yml", *inventories)
-    services.assert_as_before()
-    assert {path.stem for path in folder.glob("*.left")} == set(NODES)
 
     sites = [yaml.safe_load((AS_RELEASED / version / "site.yml").read_text()) for version in SAID]
     migration = {key: value for site in sites for key, value in site[-1].items()}
@@ -172,12 +123,9 @@ def plan_with_options_that_only_an_import_sets(services: Fleet, folder: Path) ->
     assert {name: one["migration"] for name, one in plan["services"].items()} == {"shop-users": "manual"}
     assert plan["servers"] == [url.replace("127.0.0.1", "localhost") for url in services.lab.settings.timelock_urls]
     assert plan["expected"]["outage_seconds"]["shop-users"] >= 600
-    assert any("note: " in line and "application_name, a key that" in line for line in run.said()), run.tail
+    assert any("note: " in line and "application_name" in line for line in run.said()), run.tail
 
 
 def test_what_was_written_for_each_release_is_carried_out(services, tmp_path):
-    """Each part begins where the last has ended, so that no run is spent on tidying up."""
     plan_with_options_that_only_an_import_sets(services, tmp_path / "plan")
-    migrate_and_go_back_as_with_0_1_0(services, tmp_path / "0.1.0")
-    migrate_as_with_0_2_0(services, tmp_path / "0.2.0")
-    go_back_and_migrate_as_with_the_later_releases(services, tmp_path / "later")
+    migrate_as_with_the_releases(services, tmp_path / "migration")

@@ -15,8 +15,7 @@ from support.fleets.fleet import fleet, lab
 __all__ = ["lab"]
 
 COMMIT = "ee6b7d4e"
-START_BY_HAND = "On the host of"
-STATUS = ("status.yml", "-e", "timelock_fresh=true")
+FRESH = ("-e", "timelock_fresh=true")
 
 
 @pytest.mark.long("faults")
@@ -36,15 +35,11 @@ def test_its_store_needs_no_repair_if_it_is_opened_by_hand_and_the_raise_if_it_i
         service.stop()
 
         call_postgres_tool(lab, service, "psql", "-c", "ALTER TABLE _timestamp DROP COLUMN legacy_last_allocated")
-        opened = services.play(*STATUS)
-        assert opened.ok, opened.tail
-        assert "the store is open" in opened.output
-        assert START_BY_HAND in opened.output
+        opened, statuses = services.read_status(*FRESH)
+        assert opened.ok and statuses[service.name]["start"], opened.tail
         assert "timelock_repair_action" not in opened.output
 
         call_postgres_tool(lab, service, "pg_restore", "--clean", "--if-exists", dump=dump)
-        restored = services.play(*STATUS)
-        assert not restored.ok, restored.tail
-        assert "an earlier run has left it at" in restored.output
-        assert START_BY_HAND not in restored.output
+        restored, statuses = services.read_status(*FRESH)
+        assert not restored.ok and not statuses[service.name]["start"], restored.tail
         assert "timelock_repair_action=raise" in restored.output

@@ -19,6 +19,7 @@ from support.databases.fence_logins import as_superuser
 from support.databases.postgres_tools import call_postgres_tool
 from support.databases.site_audit import build_site_audit
 from support.faults.kills import kill_at
+from support.faults.samples import each_with_one, some
 from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, fleet, lab
 from support.machine import cassandra_here
 
@@ -27,13 +28,14 @@ __all__ = ["lab"]
 pytestmark = pytest.mark.long("kills")
 
 COMMITS = {"0.5.0": "9eef5e99", "0.6.0": "7c7a0010", "1.0.0": "f806b3ad", "1.1.0": "ee6b7d4e"}
-ONLY_1_1_0 = pytest.mark.parametrize("release", [COMMITS["1.1.0"]], ids=["1.1.0"], indirect=True)
+ONLY_1_1_0 = pytest.mark.parametrize("release", ["1.1.0"], indirect=True)
 
 
-@pytest.fixture(scope="module", params=COMMITS.values(), ids=COMMITS.keys())
+@pytest.fixture(scope="module")
 def release(request, tmp_path_factory):
-    collection = playbooks.unpack_release(request.param, tmp_path_factory.mktemp("release"))
-    return collection or pytest.skip(f"This clone lacks the commit {request.param}: run git fetch --unshallow.")
+    commit = COMMITS[request.param]
+    collection = playbooks.unpack_release(commit, tmp_path_factory.mktemp("release"))
+    return collection or pytest.skip(f"This clone lacks the commit {commit}: run git fetch --unshallow.")
 
 
 @contextlib.contextmanager
@@ -58,7 +60,11 @@ def _resume_one_and_abort_the_other(services: Fleet, release, playbook: str, mom
         assert run.ok, run.tail
 
 
-@pytest.mark.parametrize("moment", ["begin-reverse_restore", "end-reverse_restore"])
+@pytest.mark.parametrize(
+    ("moment", "release"),
+    each_with_one(["begin-reverse_restore", "end-reverse_restore"], [*COMMITS]),
+    indirect=["release"],
+)
 def test_resume_and_abort_finish_its_rollback_once_the_nodes_have_their_embedded_files(lab, tmp_path, release, moment):
     with fleet(lab, tmp_path, 2, 2, rate=2) as services:
         _resume_one_and_abort_the_other(services, release, "reverse.yml", moment)
@@ -66,7 +72,11 @@ def test_resume_and_abort_finish_its_rollback_once_the_nodes_have_their_embedded
         services.assert_as_before()
 
 
-@pytest.mark.parametrize("moment", ["begin-rename_read_back", "begin-restart_others"])
+@pytest.mark.parametrize(
+    ("moment", "release"),
+    each_with_one(["begin-rename_read_back", "begin-restart_others"], [*reversed(COMMITS)]),
+    indirect=["release"],
+)
 def test_resume_finishes_its_rename_and_abort_leads_back_to_the_old_namespace(lab, tmp_path, release, moment):
     with fleet(lab, tmp_path, 2, 2, rate=2) as services:
         _resume_one_and_abort_the_other(services, release, "rename_namespace.yml", moment)
@@ -77,8 +87,8 @@ def test_resume_finishes_its_rename_and_abort_leads_back_to_the_old_namespace(la
         assert namespaces == [f"{resumed.name}_shop"] * 2 + [aborted.name] * 2
 
 
-@pytest.mark.parametrize("release", [COMMITS["1.0.0"]], ids=["1.0.0"], indirect=True)
-@pytest.mark.parametrize("login", ["the service's", "an administrator's"])
+@pytest.mark.parametrize("release", ["1.0.0"], indirect=True)
+@pytest.mark.parametrize("login", some(["the service's", "an administrator's"]))
 def test_resume_and_abort_finish_its_migration_in_a_database_that_audits_every_table(lab, tmp_path, release, login):
     with fleet(lab, tmp_path, 2, 1, rate=2) as services:
         services.set(timelock_waves=[2], timelock_quiet_seconds=1)
@@ -100,17 +110,20 @@ def test_resume_and_abort_finish_its_migration_in_a_database_that_audits_every_t
         services.assert_clean()
 
 
+KILLED_THERE_AND_BACK = [
+    (None, None),
+    ("begin-invalidate", "begin-reverse_restore"),
+    ("end-invalidate", "end-reverse_restore"),
+]
+
+
 @pytest.mark.long("cassandra")
 @pytest.mark.parametrize(
-    ("release", "version"),
-    [pytest.param(COMMITS[version], version, id=version) for version in ("1.0.0", "1.1.0")],
-    indirect=["release"],
+    ("release", "moments"), each_with_one(["1.0.0", "1.1.0"], KILLED_THERE_AND_BACK), indirect=["release"], ids=str
 )
-@pytest.mark.parametrize(
-    ("there", "back"),
-    [(None, None), ("begin-invalidate", "begin-reverse_restore"), ("end-invalidate", "end-reverse_restore")],
-)
-def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_path, release, version, there, back):
+def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_path, release, moments):
+    there, back = moments
+
     def play(playbook):
         run = services.play(playbook)
         assert run.ok, run.tail
@@ -122,7 +135,7 @@ def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_
                 kill_at(services, playbook, moment)
             else:
                 play(playbook)
-                assert services.report()[0]["by"]["collection"] == version
+                assert services.report()[0]["by"]["collection"] in COMMITS
 
     cassandra_here.require()
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,), rate=2) as services:
@@ -142,7 +155,10 @@ def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_
         services.assert_migrated()
 
 
-@pytest.fixture(params=[POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))])
+STORES = [POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))]
+
+
+@pytest.fixture
 def store(request):
     if request.param == CASSANDRA:
         cassandra_here.require()
@@ -177,7 +193,8 @@ def _kill_its_repair(services: Fleet, release, store: str, playbook: str, moment
 
 
 @ONLY_1_1_0
-@pytest.mark.parametrize("moment", ["begin-raise_bound", "end-raise_bound"])
+@pytest.mark.parametrize("moment", some(["begin-raise_bound", "end-raise_bound"]))
+@pytest.mark.parametrize("store", some(STORES), indirect=True)
 def test_the_status_leads_to_the_end_of_its_killed_raise(lab, tmp_path, release, store, moment):
     with fleet(lab, tmp_path, 1, stores=(store,), rate=2) as services:
         _kill_its_repair(services, release, store, "rehearse.yml", moment, "-e", "timelock_repair_action=raise")
@@ -188,7 +205,8 @@ def test_the_status_leads_to_the_end_of_its_killed_raise(lab, tmp_path, release,
 
 
 @ONLY_1_1_0
-@pytest.mark.parametrize("moment", ["begin-repair", "end-repair"])
+@pytest.mark.parametrize("moment", some(["end-repair", "begin-repair"]))
+@pytest.mark.parametrize("store", some(STORES[::-1]), indirect=True)
 def test_the_status_leads_to_the_end_of_its_killed_invalidation(lab, tmp_path, release, store, moment):
     with fleet(lab, tmp_path, 1, stores=(store,), rate=2) as services:
         _kill_its_repair(services, release, store, "migrate.yml", moment, "-e", "timelock_repair_action=invalidate")

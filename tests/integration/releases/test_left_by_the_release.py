@@ -17,7 +17,6 @@ import copy
 import hashlib
 import json
 import os
-import random
 from pathlib import Path
 from string import Template
 from urllib.parse import urlsplit
@@ -61,18 +60,20 @@ LEFT["0.1.0"] = {
 
 EARLIER = sorted(LEFT.keys() - {yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]}, key=Version)
 """Every other test of the lab goes on with what this version leaves."""
-OF_EACH_RELEASE = {version: ["invalidated"] for version in EARLIER} | {
-    "0.1.0": ["invalidated", "migrated"],
-    EARLIER[-1]: ["invalidated", "migrated", "planned"],
-}
-"""The states that CI gives to real nodes and a real store. test_left_in_the_simulator.py has every state."""
+OF_THE_LAST = {EARLIER[-1]: ["invalidated", "migrated", "planned"]}
+OF_THE_OTHERS = {version: ["invalidated"] for version in EARLIER[:-1]} | {"0.1.0": ["invalidated", "migrated"]}
+"""The states that real nodes and a real store get. test_left_in_the_simulator.py has every state."""
 
-OLDER = random.Random(os.environ["FIRST_SEED"]).choice(EARLIER[:-1])
-DRAWN = LEFT if os.environ.get("ALL_CASES") else [OLDER, EARLIER[-1]]
-ALL_OF_ONE = [pytest.param({one: list(LEFT[one])}, id=one, marks=pytest.mark.long("faults")) for one in DRAWN]
+LONG = pytest.mark.long("faults")
+ALL_OF_ONE = [
+    pytest.param({one: list(LEFT[one])}, id=one, marks=LONG)
+    for one in (LEFT if os.environ.get("ALL_CASES") else EARLIER[-1:])
+]
 
 
-@pytest.mark.parametrize("wanted", [pytest.param(OF_EACH_RELEASE, id="each release"), *ALL_OF_ONE])
+@pytest.mark.parametrize(
+    "wanted", [pytest.param(OF_THE_LAST, id="last"), pytest.param(OF_THE_OTHERS, id="others", marks=LONG), *ALL_OF_ONE]
+)
 def test_what_releases_left_is_reported_migrated_by_their_plan_and_goes_back(lab, tmp_path, wanted):
     lefts = [(state, LEFT[version][state]) for version, states in wanted.items() for state in states]
     with fleet(lab, tmp_path, *(len(left["nodes"]) for _state, left in lefts), rate=2) as services:
@@ -115,7 +116,7 @@ def test_what_releases_left_is_reported_migrated_by_their_plan_and_goes_back(lab
                 assert any(CLEANUP in note for note in notes) == (CLEANUP in left_of[service]["record"]), notes
         services.assert_migrated()
 
-        back = Fleet(lab, tmp_path / "back", those("migrated") if wanted == OF_EACH_RELEASE else services.services)
+        back = Fleet(lab, tmp_path / "back", those("migrated") if wanted == OF_THE_OTHERS else services.services)
         run = services.play("reverse.yml", *_limit(back.services))
         assert run.ok, run.tail
         back.assert_as_before()

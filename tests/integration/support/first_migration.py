@@ -29,7 +29,7 @@ SERVICE = "orders"
 RUN_ID = re.compile(r"\d{8}T\d{6}Z-[0-9a-f]{6}")
 NUMBER = re.compile(r"(?<![\d/])\d+(\.\d+)?(?![\d/])( (s|min)\b)?")
 """Matches a number or a duration, except in a count such as ``(1/9)`` or ``3/3``, which is the same in every run."""
-WAIT = " run waits "
+WAIT = re.compile(r"\d\d:\d\d:\d\d UTC")
 """Is in the lines that a run prints only on a busy machine."""
 
 
@@ -45,7 +45,7 @@ def follow_page(page: str, folder: Path) -> str:
             for in_lab, in_example in names.items():
                 output = output.replace(in_lab, in_example)
             assert str(folder) not in output and str(playbooks.ROOT) not in output, output
-            lines = [line.rstrip() for line in output.strip().splitlines() if WAIT not in line]
+            lines = [line.rstrip() for line in output.strip().splitlines() if not WAIT.search(line)]
             return "\n".join(["```console", f"$ {screen['command']}", *lines, "```"])
 
         renewed = SCREEN.sub(take_screen, page)

@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 from cryptography import x509
 
@@ -20,16 +19,16 @@ __all__ = ["authority", "serve"]
 PASSPHRASE = b"hunter2"
 
 
-def refusal(url, do=None, **options):
+def refusal(url, **options) -> Refusal:
     with pytest.raises(Refusal) as refused:
         TimeLock([url], **options).namespaces()
     assert refused.value.code == "timelock-tls"
-    assert do in (None, refused.value.do)
-    return refused.value.found
+    return refused.value
 
 
-def test_without_ca_path_a_private_authority_is_not_trusted(authority, serve):
-    assert "issuer certificate" in refusal(serve(authority.issue("server")), remedies.UNKNOWN_CA_REMEDY)
+def test_without_ca_path_a_private_authority_is_not_trusted(authority, serve, snapshot):
+    refused = refusal(serve(authority.issue("server")))
+    assert "issuer certificate" in refused.found and refused.do == snapshot
 
 
 def test_bundles_of_the_environment_are_not_used(authority, serve, monkeypatch):
@@ -38,14 +37,16 @@ def test_bundles_of_the_environment_are_not_used(authority, serve, monkeypatch):
     refusal(serve(authority.issue("server")))
 
 
-def test_an_expired_certificate_is_refused(authority, serve):
+def test_an_expired_certificate_is_refused(authority, serve, snapshot):
     url = serve(authority.issue("server", lifetime=-DAY))
-    assert "expired" in refusal(url, remedies.CERTIFICATE_DATES_REMEDY, ca_path=authority.path)
+    refused = refusal(url, ca_path=authority.path)
+    assert "expired" in refused.found and refused.do == snapshot
 
 
-def test_a_certificate_for_another_name_is_refused(authority, serve):
+def test_a_certificate_for_another_name_is_refused(authority, serve, snapshot):
     url = serve(authority.issue("server", alternatives=[x509.DNSName("tl-1.example.com")]))
-    assert "127.0.0.1" in refusal(url, remedies.CERTIFICATE_NAME_REMEDY, ca_path=authority.path)
+    refused = refusal(url, ca_path=authority.path)
+    assert "127.0.0.1" in refused.found and refused.do == snapshot
 
 
 def test_nothing_of_this_is_checked_where_the_user_says_so(authority, serve):
@@ -67,25 +68,23 @@ def test_a_certificate_and_its_key_may_be_one_file(authority, serve, tmp_path):
     assert TimeLock([url], ca_path=authority.path, client_cert=str(both)).namespaces() == ["orders"]
 
 
-def test_a_missing_client_certificate_is_told(authority, serve):
-    refusal(
-        serve(authority.issue("server"), clients=authority), remedies.CLIENT_CERTIFICATE_REMEDY, ca_path=authority.path
-    )
+def test_a_missing_client_certificate_is_told(authority, serve, snapshot):
+    assert refusal(serve(authority.issue("server"), clients=authority), ca_path=authority.path).do == snapshot
 
 
-def test_a_client_certificate_that_the_server_does_not_trust_is_told(authority, serve, tmp_path):
+def test_a_client_certificate_that_the_server_does_not_trust_is_told(authority, serve, snapshot, tmp_path):
     certificate, key = Authority(tmp_path, "other").issue("client")
     url = serve(authority.issue("server"), clients=authority)
-    refusal(url, remedies.CLIENT_CERTIFICATE_REMEDY, ca_path=authority.path, client_cert=certificate, client_key=key)
+    assert refusal(url, ca_path=authority.path, client_cert=certificate, client_key=key).do == snapshot
 
 
 def test_a_key_under_a_passphrase_is_refused_and_never_asked_for(authority, serve):
     certificate, key = authority.issue("client", passphrase=PASSPHRASE)
-    found = refusal("https://127.0.0.1:1", ca_path=authority.path, client_cert=certificate, client_key=key)
+    found = refusal("https://127.0.0.1:1", ca_path=authority.path, client_cert=certificate, client_key=key).found
     assert key in found
 
 
 def test_a_key_of_another_certificate_is_refused(authority):
     certificate, _key = authority.issue("client")
     _certificate, key = authority.issue("another")
-    assert key in refusal("https://127.0.0.1:1", client_cert=certificate, client_key=key)
+    assert key in refusal("https://127.0.0.1:1", client_cert=certificate, client_key=key).found

@@ -22,6 +22,9 @@ from support.faults.window_faults import behind_ssh
 from support.fleets.fleet import Fleet, Run, seconds_by
 from support.machine import mounts
 
+STATUS_FILE = "status.json"
+"""Beside the inventory."""
+
 
 class Procedure(NamedTuple):
     playbook: str
@@ -296,7 +299,7 @@ class Draw(NamedTuple):
         if self.fault in (store_is_away, store_crashes, timelock_is_away, timelock_loses_its_quorum):
             # Only these faults are waited out. With the others, what has a timeout is to succeed.
             common |= {"timelock_timeout": 15, "timelock_session_wait": 3, "atlasdb_start_timeout": 15}
-        common.update(PROCEDURES[self.procedure].variables)
+        common.update(PROCEDURES[self.procedure].variables, timelock_status_file=str(folder / STATUS_FILE))
         if self.procedure == "new list":
             # The same three servers, one of them by another name: whichever leads is on the list.
             first, *others = services.lab.timelock.urls

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import shlex
 import subprocess
 import sys
@@ -93,10 +92,8 @@ def mend(node: Node) -> None:
 
 def advice(services: Fleet) -> list[str]:
     """What status.yml says to do with the only service: a playbook and its options."""
-    file = services.inventory.with_name("status.json")
-    services.play("status.yml", "-e", f"timelock_status_file={file}")
-    (service,) = json.loads(file.read_text())["services"].values()
-    return shlex.split(service["status"]["do"])
+    (status,) = services.read_status()[1].values()
+    return shlex.split(status["do"])
 
 
 def follow_advice(services: Fleet) -> str:

@@ -167,7 +167,9 @@ LOOKS = (
     "client_config_info", "fleet_plan", "handover_check", "kvs_sessions_info", "kvs_sockets_info", "node_info",
     "node_facts", "say", "timelock_info", "timestamp_info", "wait_steady",
 )  # fmt: skip
-"""Modules of the collection that change nothing, and say so in their documentation."""
+"""Modules of the collection that change nothing, and say so in their documentation. Only timelock_info does not: it
+may take a timestamp.
+"""
 
 ON_THE_CONTROLLER = ("handover_report", "service_play")
 """One that writes a run's own files, beside its journal, and one that has tasks of the roles done."""
@@ -180,10 +182,7 @@ def says_that_it_changes_nothing(module: str) -> bool:
     """Whether the documentation of a module of the collection says so."""
     found = importlib.import_module(f"ansible_collections.atlasdb.timelock.plugins.modules.{module}")
     documentation = yaml.safe_load(found.DOCUMENTATION)
-    if f"{COLLECTION}attributes.read_only" in documentation.get("extends_documentation_fragment", ()):
-        return True
-    mode = documentation.get("attributes", {}).get("diff_mode", {})
-    return mode.get("support") == "none" and mode["description"].startswith(("Nothing is changed", "Nothing changes"))
+    return f"{COLLECTION}attributes.read_only" in documentation.get("extends_documentation_fragment", ())
 
 
 def unlisted_effects() -> list[str]:

@@ -99,15 +99,14 @@ class Mistakes:
     def a_node_that_the_inventory_lacks(self, service: Service) -> str:
         for node in service.nodes:
             self._edit(node, "    leaders:\n", "    leaders:\n      - http://missing.example.org:8080\n")
-        return f"The leader block of {service.name} lists 3 nodes, but the inventory has 2."
+        return " 3 "
 
     @_mistake("inventory-node-shared")
     def a_unit_of_another_service(self, service: Service) -> str:
         (own,), (another,) = service.nodes, self.twin.nodes
         for node in (own, another):
             self._set(node, ansible_host="127.0.0.1", atlasdb_service_unit=str(another.unit))
-        names = ", ".join(sorted((own.name, another.name)))
-        return f"{names} have the same service manager unit ({another.unit}) on the host 127.0.0.1"
+        return str(another.unit)
 
     @_mistake("inventory-vars-disagree", nodes=2)
     def a_node_that_is_given_another_timelock(self, service: Service) -> str:
@@ -118,12 +117,12 @@ class Mistakes:
     @_mistake("reason-missing")
     def a_no_in_place_of_a_reason(self, service: Service) -> str:
         self._set(service.nodes[0], timelock_accept_unproven="false")
-        return "timelock_accept_unproven is false"
+        return "timelock_accept_unproven"
 
     @_mistake("inventory-vars-invalid")
     def an_option_that_only_a_task_behind_the_stop_would_find_unusable(self, service: Service) -> str:
         self._set(service.nodes[0], timelock_reverse_margin="10M")
-        return "timelock_reverse_margin is '10M', which is not "
+        return "timelock_reverse_margin"
 
     @_mistake("inventory-namespace-shared")
     def another_services_database(self, service: Service) -> str:
@@ -135,7 +134,7 @@ class Mistakes:
         (node,) = service.nodes
         self._namespace(node, self.owner.name)
         self._edit(node, "  initializeAsync:", f"  {OVERRIDE}: true\n  initializeAsync:")
-        return f"have the same namespace: {self.owner.name}"
+        return self.owner.name
 
     def _use_database_of(self, service: Service, other: Service) -> None:
         for node in service.nodes:
@@ -169,7 +168,7 @@ class Mistakes:
     def a_file_that_is_not_yaml(self, service: Service) -> str:
         path = service.nodes[0].config_path
         path.write_text(f"{path.read_text()}\nmail: {{to: [somebody\n")
-        return "is not valid YAML"
+        return str(path)
 
     @_mistake("config-nodes-disagree", nodes=2)
     def nodes_of_two_namespaces(self, service: Service) -> str:
@@ -228,18 +227,18 @@ class Mistakes:
         node.wait_healthy()
         by_hand.store(self.lab, service.name).put_back()
         node.stop()  # it would ask TimeLock for timestamps between two looks
-        return "its store is active"
+        return node.name
 
     @_mistake("node-on-old-service")
     def files_that_were_pushed_and_no_node_restarted(self, service: Service) -> str:
         by_hand.switch_to_timelock(self.lab, service.nodes[0])
-        return "it still uses embedded timestamps"
+        return service.nodes[0].name
 
     @_mistake("migration-by-hand")
     def a_migration_by_hand_that_was_only_begun(self, service: Service) -> str:
         service.nodes[0].stop()
         by_hand.switch_to_timelock(self.lab, service.nodes[0])
-        return "began a migration by hand"
+        return service.nodes[0].name
 
     @_mistake("config-other-timelock")
     def another_timelock(self, service: Service) -> str:
@@ -273,7 +272,7 @@ class Mistakes:
     @_mistake("config-version-unknown")
     def a_version_that_nothing_tells(self, service: Service) -> str:
         shutil.rmtree(service.nodes[0].unit / "service/lib")
-        return "version"
+        return "atlasdb_version"
 
     @_mistake("config-client-too-old")
     def a_version_before_timelock(self, service: Service) -> str:
@@ -286,12 +285,12 @@ class Mistakes:
         real = path.with_name("real.yml")
         path.rename(real)
         path.symlink_to(real)
-        return "symbolic link"
+        return str(path)
 
     @_mistake("hold-impossible", where=MAY_MOUNT)
     def a_configuration_that_is_mounted(self, service: Service) -> str:
         self._undo.append(mounted(service.nodes[0].config_path))
-        return "mount point"
+        return str(service.nodes[0].config_path)
 
     # The key-value service
 

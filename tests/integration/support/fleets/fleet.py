@@ -38,8 +38,6 @@ from lab.service import Node, Service
 PATIENCE_SECONDS = 300
 LONGEST_RUN_SECONDS = 1200
 TAIL_LINES = 60
-PATCH_LINE = "Configuration management would bring "
-UNVERIFIED = "It is unverified that these running nodes serve: "
 NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
 """Tests of these waits ask for them."""
 
@@ -47,13 +45,14 @@ CASSANDRA = "cassandra"
 STORES = (POSTGRES, CASSANDRA) if distribution.why_not(distribution.DEFAULT_VERSION) is None else (POSTGRES,)
 """What services store in: on a machine without Java, where test_cassandra_store says so, PostgreSQL alone."""
 
-EACH_STORE = [pytest.param(store, marks=() if store == POSTGRES else pytest.mark.long("cassandra")) for store in STORES]
-"""Parameters of a test that the long command repeats on Cassandra."""
 
 ACTIVE, INVALIDATED = "active", "invalidated"
 
 NAMESPACE = re.compile(r"/(?:tl/\w+/)?([^/?]+)")
 """Which one a call to TimeLock is for."""
+
+COMMAND = re.compile(r"\s*(?!\S+: )[A-Za-z/('].*[^.:]")
+"""A line that is no sentence, no finding and no item of a list."""
 
 STATE = "state.sqlite"
 QUESTIONS = ("/timestamp-management/ping", "/timestamp/fresh-timestamp")
@@ -202,9 +201,24 @@ class Run:
 
     @property
     def verdict(self) -> list[str]:
-        """How every service ended."""
+        """How every service ended. Without the lines that name the run's files, or the nodes that nobody has asked."""
         lines = self.said("Show the result of each service")
-        return [line for line in lines if not line.startswith(("The report ", PATCH_LINE, UNVERIFIED))]
+        return [line for line in lines if re.match(r"\S+: ", line) or not re.search(r"\.html|\.patch|health_url", line)]
+
+    def verdict_on(self, service: Service) -> str:
+        return " ".join(line for line in self.verdict if line.startswith(f"{service.name}: "))
+
+    @property
+    def outcomes(self) -> dict[str, str]:
+        """By service, as a report and an automation controller have them."""
+        (told,) = [event["told"] for event in self.events if event["event"] == "stats"]
+        return {name: end["outcome"] for name, end in told["timelock_run"]["services"].items()}
+
+    @property
+    def named_as_down(self) -> list[str]:
+        """The nodes that the last screen of an interrupted run names."""
+        lines = re.findall(r"(?m)^(\S+): .*: (\1-\d+(?:, \1-\d+)*)\.$", "\n".join(self.last_screen))
+        return sorted(node for _service, nodes in lines for node in nodes.split(", "))
 
     @property
     def last_screen(self) -> list[str]:
@@ -219,7 +233,8 @@ class Run:
     def commands(self) -> list[str]:
         """The commands below the recap."""
         below = self.output.rpartition("PLAY RECAP")[2].splitlines()
-        return [line.strip() for before, line in itertools.pairwise(below) if re.search(r", type\b.*:$", before)]
+        announced = [line for before, line in itertools.pairwise(below) if before.endswith(":")]
+        return [line.strip() for line in announced if COMMAND.fullmatch(line)]
 
     def begun(self) -> list[str]:
         """The steps in which a host had anything to do."""
@@ -273,6 +288,10 @@ class Fleet:
         page = re.sub(r"<(style|svg).*?</\1>|<[^>]+>", " ", path.with_suffix(".html").read_text(), flags=re.DOTALL)
         return json.loads(path.read_text()), " ".join(html.unescape(page).split())
 
+    def end_of(self, service: Service) -> dict:
+        """How the last run that wrote a report has ended for the service."""
+        return self.report()[0]["services"][service.name]["end"]
+
     def read_configurations(self) -> dict[Node, dict[str, bytes]]:
         """The files of each node, by their names. Of a held node it is the file that the hold has replaced."""
 
@@ -292,7 +311,7 @@ class Fleet:
         changed = [node for node in before if before[node] != now[node] and node.health() is None]
         patches = {node: self.reports / f"{run_id}.{node.name}.patch" for node in changed}
         assert set(self.reports.glob(f"{run_id}.*.patch")) == set(patches.values()), run.tail
-        lines = [line for line in run.said("Show the result of each service") if line.startswith(PATCH_LINE)]
+        lines = [line for line in run.said("Show the result of each service") if ".patch" in line]
         assert [any(path.name in line for path in patches.values()) for line in lines] == [True] * bool(patches)
         for node, patch in patches.items():
             with tempfile.TemporaryDirectory() as folder:
@@ -353,6 +372,12 @@ class Fleet:
         program = words.index("ansible-playbook")
         _option, _inventory, playbook, *arguments = words[program + 1 :]
         return self.play(Path(playbook).name, *arguments, **dict(word.split("=", 1) for word in words[:program]))
+
+    def read_status(self, *arguments: str) -> tuple[Run, dict[str, dict]]:
+        """status.yml, and the status of each service in its file."""
+        file = self.inventory.with_name("status.json")
+        run = self.play("status.yml", "-e", f"timelock_status_file={file}", *arguments)
+        return run, {name: service["status"] for name, service in json.loads(file.read_text())["services"].items()}
 
     def follow_status(self) -> list[str]:
         """Type what the status prints, as the manual says for a restore, until all is well. Return those commands."""
