@@ -19,6 +19,8 @@ from lab import playbooks
 from support.fleets.fleet import PATIENCE_SECONDS, Run, wait_for
 from support.machine.awx_here import collections_path
 
+pytestmark = pytest.mark.long("faults")
+
 SERVICES = {"orders-1": "orders", "orders-2": "orders", "users-1": "users"}
 HOOK = """
 - name: Drain
@@ -99,7 +101,6 @@ def test_the_output_of_the_json_callback_stays_one_document(runs):
     assert set(json.loads(runs.json)["stats"]) == set(SERVICES)
 
 
-@pytest.mark.long("faults")
 def test_awx_gets_the_line_as_an_event_while_the_run_waits(tmp_path):
     import ansible_runner
 

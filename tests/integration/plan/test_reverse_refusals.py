@@ -36,7 +36,7 @@ def a_timelock_that_lost_the_namespace(services: Fleet, service: Service) -> str
 def a_store_that_was_made_live_by_hand(services: Fleet, service: Service) -> str:
     for node in service.nodes:
         by_hand.switch_to_timelock(services.lab, node)
-    return service.nodes[0].name
+    return f" {service.name}"
 
 
 def _moved_by_hand(services: Fleet, service: Service) -> None:

@@ -227,7 +227,7 @@ class Mistakes:
         node.wait_healthy()
         by_hand.store(self.lab, service.name).put_back()
         node.stop()  # it would ask TimeLock for timestamps between two looks
-        return node.name
+        return f" {service.name}"
 
     @_mistake("node-on-old-service")
     def files_that_were_pushed_and_no_node_restarted(self, service: Service) -> str:
@@ -238,7 +238,7 @@ class Mistakes:
     def a_migration_by_hand_that_was_only_begun(self, service: Service) -> str:
         service.nodes[0].stop()
         by_hand.switch_to_timelock(self.lab, service.nodes[0])
-        return service.nodes[0].name
+        return f" {service.name}"
 
     @_mistake("config-other-timelock")
     def another_timelock(self, service: Service) -> str:
