@@ -42,7 +42,7 @@ def test_the_role_under_roles_fails_and_says_what_to_write(services, tmp_path):
         (("-e", "atlasdb_service_ports=1"), True, "probe-blind"),
         (("-e", "timelock_waves=none"), True, "inventory-vars-invalid: "),
         (("-e", "timelock_plan_file=/nowhere/plan.json"), True, "plan-stale: "),
-        (("--check",), False, "would migrate"),
+        (("--check",), False, None),
     ],
 )
 def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, options, failed, said):
@@ -54,7 +54,7 @@ def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, 
     run = _play(services, tmp_path / "own.yml", wrapper, *options)
 
     assert run.ok != failed and run.begun() == [], run.tail
-    assert said in (run.below_recap if failed else run.outcomes.values()), run.tail
+    assert said in run.below_recap if failed else run.verdict_on(services.services[0]), run.tail
     assert done.read_text().split() == [str(failed)]
 
 

@@ -24,10 +24,6 @@ def namespaces(service: Service) -> set[str]:
     return {name for node in service.nodes for name in re.findall(r"\bnew-\w+", node.config_path.read_text())}
 
 
-WOULD = {
-    "abort.yml": ["would be put back", "would go back", "would be put back", "left alone", "left alone"],
-    "resume.yml": ["would migrate", "would migrate", "would be renamed", "would be started", "left alone"],
-}
 DID = {
     "abort.yml": ["put back", "reversed", "put back", "left alone", "left alone"],
     "resume.yml": ["migrated", "migrated", "renamed", "started", "left alone"],
@@ -37,7 +33,7 @@ DID = {
 @pytest.mark.long("kills")
 @pytest.mark.parametrize(("playbook", "at_once"), some([*itertools.product(["resume.yml", "abort.yml"], [2, 1])]))
 def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path, playbook, at_once):
-    would, did, waves = WOULD[playbook], DID[playbook], [2, 3] if at_once == 1 else [5]
+    did, waves = DID[playbook], [2, 3] if at_once == 1 else [5]
     with fleet(lab, tmp_path, 2, 1, 1, 1, 1, rate=2) as services:
         held, invalidated, renaming, down, untouched = services.services
         services.set(timelock_waves=[5], **QUICK)
@@ -52,7 +48,7 @@ def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path
 
         services.set(timelock_waves=waves, **QUICK)
         checked = services.play(playbook, "--check")
-        assert checked.ok and checked.changed == {} and list(checked.outcomes.values()) == would, checked.tail
+        assert checked.ok and checked.changed == {}, checked.tail
         assert (down.nodes[0].name in checked.verdict[-1]) == (playbook == "abort.yml"), checked.tail
         run = services.play(playbook, "-e", f"timelock_side_by_side={at_once}")
         assert run.ok and list(run.outcomes.values()) == did, run.tail

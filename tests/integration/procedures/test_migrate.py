@@ -222,9 +222,9 @@ def _document(services: Fleet, service: Service) -> dict | None:
     return document
 
 
-def test_check_mode_says_what_would_be_done_and_changes_not_one_byte(story):
-    for name, outcome in (("check", "would migrate"), ("check rehearsal", "would be rehearsed")):
-        assert list(story.runs[name].outcomes.values()) == [outcome] * 2
+def test_check_mode_says_what_would_be_done_and_changes_not_one_byte(story, snapshot):
+    said = [line for name in ("check", "check rehearsal") for line in story.runs[name].verdict]
+    assert [_without_names(story, line) for line in said] == snapshot
     assert story.looks[1] == story.looks[0]
 
 
@@ -387,7 +387,7 @@ def test_no_secret_is_in_any_output_log_diff_journal_report_record_or_command_li
     said = [run.output for run in (*story.runs.values(), story.rehearsal.run, story.failure.run)]
     said += [path.read_text() for path in story.fleet.reports.iterdir()]
     assert len(said) > len(story.runs) + 1
-    assert "node_offline" in story.log.read_text()
+    assert " EXEC " in story.log.read_text()
     lab = story.fleet.lab
     folders = (lab.layout.services, lab.layout.timelock, *(cluster.folder for cluster in lab.cassandra.values()))
     logs = [path for folder in folders for path in folder.rglob("*") if path.suffix in (".log", ".jsonl")]

@@ -210,7 +210,7 @@ class Run:
 
     @property
     def outcomes(self) -> dict[str, str]:
-        """By service, as a report and an automation controller have them."""
+        """By service, as a report and an automation controller have them. A run in check mode has none."""
         (told,) = [event["told"] for event in self.events if event["event"] == "stats"]
         return {name: end["outcome"] for name, end in told["timelock_run"]["services"].items()}
 
