@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -172,7 +173,10 @@ def test_a_failure_of_become_is_named_and_no_password_is_sent_twice(tmp_path, sn
         assert (tmp_path / name / "passwords").read_text().count(PASSWORD) == cases[name].sent, name
         (told[name],) = {str(refuse_failed_or_unreachable_host(name, result)) for result in results}
         assert PASSWORD not in told[name]
-    assert [text.replace(str(tmp_path), "") for text in told.values()] == snapshot
+        if words := re.match(r'echo "(.*)" >&2', cases[name].script or ""):
+            assert words[1] in told[name]
+    # How much of a dialogue is quoted depends on when its parts arrive.
+    assert [re.sub(r': ".*"', "", text) for text in told.values()] == snapshot
 
 
 def test_a_password_that_has_worked_is_sent_again_after_a_lost_connection(tmp_path):
