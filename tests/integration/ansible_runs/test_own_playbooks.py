@@ -13,6 +13,7 @@ import signal
 import pytest
 import yaml
 
+from lab import playbooks
 from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
@@ -48,7 +49,7 @@ def test_the_role_under_roles_fails_and_says_what_to_write(services, tmp_path):
 def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, options, failed, said):
     tasks, done = tmp_path / "clean_up.yml", tmp_path / "done"
     tasks.write_text(yaml.safe_dump([{"shell": f"echo {{{{ timelock_run_failed }}}} >> {done}", "check_mode": False}]))
-    below_current_folder = {"timelock_cleanup_tasks": os.path.relpath(tasks)}
+    below_current_folder = {"timelock_cleanup_tasks": os.path.relpath(tasks, playbooks.ROOT)}
     wrapper = [{"import_playbook": "atlasdb.timelock.migrate", "vars": below_current_folder}]
 
     run = _play(services, tmp_path / "own.yml", wrapper, *options)
@@ -142,7 +143,7 @@ def test_an_entry_point_of_another_procedure_takes_the_one_that_the_plan_has(lab
 def test_an_own_playbook_may_define_a_variable_after_the_plan_and_is_refused_before_the_stop_if_not(lab, tmp_path):
     (tmp_path / "hook.yml").write_text(yaml.safe_dump([{"debug": {"msg": "{{ ansible_system }} leaves {{ pool }}"}}]))
     with fleet(lab, tmp_path / "fleet", 1, rate=2) as services:
-        services.set(atlasdb_before_stop_tasks=os.path.relpath(tmp_path / "hook.yml"))
+        services.set(atlasdb_before_stop_tasks=os.path.relpath(tmp_path / "hook.yml", playbooks.ROOT))
         refused = _play(services, tmp_path / "own.yml", _after_the_plan("handover"))
         assert any("'pool'" in line for line in refused.said("Show the plan")), refused.tail
         assert not refused.ok and refused.begun() == ["prepare"], refused.tail
