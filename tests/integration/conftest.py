@@ -66,6 +66,8 @@ def _part(item: pytest.Item) -> str | None:
     return mark.args[0]
 
 
+# After syrupy has seen all tests: it would take the recordings of the deselected ones for unused.
+@pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     wanted = set(PARTS) if config.getoption("long") == ALL else {config.getoption("long")}
     config.hook.pytest_deselected(items=[item for item in items if _part(item) not in wanted])
