@@ -1,5 +1,5 @@
 ---
-requires_ansible: ">=2.19.0"
+requires_ansible: ">=2.22.0"
 action_groups:
   # Those with the same options, for module_defaults: which TimeLock, which store, and which node.
   timelock:

@@ -15,7 +15,6 @@ from ansible.utils.display import Display
 
 from ..module_utils.findings import NODE_REACH
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
-from ..module_utils.planning.action_plan import RUN_ACTIONS
 from ..module_utils.planning.checks.task_files import CLEANUP_OPTION
 from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_awx_workflow_job
 from ..module_utils.planning.grouping import group_by_key
@@ -52,7 +51,6 @@ from ..plugin_utils.inventory.variable_origins import (
     VariableOriginReader,
 )
 from ..plugin_utils.output.last_screen import save_warnings_for_exit
-from ..plugin_utils.supported_core import check_core_can_take_steps
 
 _HOST_GROUPS = ("atlasdb_services", "timelock_servers", "cassandra_nodes", "postgres_poolers")
 
@@ -87,7 +85,6 @@ class ActionModule(OperationAction):
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
         if self._is_plan_before_steps(task_vars):
-            result = self._check_ansible_core(result, task_vars)
             result = self._check_side_by_side(result, task_vars)
             result = self._check_clean_up(result, task_vars)
         warnings += [*version_warnings(given), *file_warnings(task_vars, self._value_of)]
@@ -104,17 +101,6 @@ class ActionModule(OperationAction):
         """Return whether a run's steps are to follow this plan. The status and the last reading have none."""
         is_first_plan = "timelock_direction" in task_vars and "timelock_step" not in task_vars
         return is_first_plan and bool(self._value_of(task_vars.get("timelock_starts_nodes", True)))
-
-    def _check_ansible_core(self, plan: dict, task_vars: dict) -> dict:
-        """Return the ``plan``, refused if this call is to take steps that its ansible-core cannot load."""
-        refusal = check_core_can_take_steps()
-        has_steps = any(service.todo in RUN_ACTIONS for service in parse_service_plans(plan["services"]).values())
-        if refusal is None or not has_steps:
-            return plan
-        only_plans = "timelock_applied_plan" not in task_vars or self._task.check_mode
-        if only_plans:
-            return {**plan, "table": [*plan["table"], f"Warning: {refusal.found} {refusal.do}"]}
-        return _refused(plan, refusal)
 
     def _check_clean_up(self, plan: dict, task_vars: dict) -> dict:
         """Return the ``plan``, refused if the run would fail at its end because it cannot load its clean-up."""

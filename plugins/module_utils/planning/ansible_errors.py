@@ -22,7 +22,7 @@ _ADVICE_BY_FAILURE = (
     (r"is undefined|has no attribute", "Define that variable in the inventory, or correct its name."),
     (
         r"interpreter|python version|no start of json",
-        "Set ansible_python_interpreter to a Python of that host, 3.8 or later.",
+        "Set ansible_python_interpreter to a Python of that host, 3.9 or later.",
     ),
     (r"\bvault|decrypt", "Give the password of the vault, with --ask-vault-pass or --vault-password-file."),
     (r"resolving value|template", "Correct that variable in the inventory."),

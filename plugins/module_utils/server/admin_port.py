@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Chooses the address of a TimeLock server's admin port, which has no TLS or login. Standard library, Python 3.8."""
+"""Chooses the address of a TimeLock server's admin port, which has no TLS or login. Standard library, Python 3.9."""
 
 from __future__ import annotations
 

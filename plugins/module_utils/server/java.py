@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Chooses the Java of a TimeLock server, and tests it. Runs on the server: standard library, Python 3.8."""
+"""Chooses the Java of a TimeLock server, and tests it. Runs on the server: standard library, Python 3.9."""
 
 from __future__ import annotations
 

@@ -4,7 +4,7 @@
 
 """The lock file that lets only one run at a time work on a TimeLock cluster's servers.
 
-Runs on the server that keeps the file: standard library, Python 3.8.
+Runs on the server that keeps the file: standard library, Python 3.9.
 """
 
 from __future__ import annotations

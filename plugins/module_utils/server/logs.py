@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Limits the logs of a TimeLock server. Standard library, Python 3.8.
+"""Limits the logs of a TimeLock server. Standard library, Python 3.9.
 
 By default TimeLock writes some 500 MB a day to standard output, even without a client. Its start script puts that into
 one file that nothing rotates, on the volume of the Paxos data.

@@ -39,8 +39,7 @@ _TAKES_NO_PASSWORD = BecomeFailure(
 )
 _UNRECOGNIZED_PROMPT = BecomeFailure(
     "shows a prompt that Ansible does not recognize",
-    "Disable that prompt for the login, or set the method's prompt_l10n. For sudo-rs, upgrade ansible-core or name"
-    " the original sudo in ansible_become_exe.",
+    "Disable that prompt for the login, set the method's prompt_l10n, or name another program in ansible_become_exe.",
 )
 _UNKNOWN_FAILURE = BecomeFailure(
     "has not run the command", "Try it by hand on that host, and correct ansible_become_method and its options."

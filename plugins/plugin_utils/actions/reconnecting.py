@@ -19,7 +19,7 @@ import hashlib
 import json
 import re
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -61,8 +61,7 @@ class ReconnectingAction(ActionBase):  # type: ignore[misc]
             # ssh takes the first value of an option, and these arguments come last.
             given = connection.get_option("ssh_extra_args") or ""
             connection.set_option("ssh_extra_args", f"{given} {SSH_KEEPALIVE_OPTIONS}")
-            host_vars = variables.get("ansible_delegated_vars", {}).get(self._task.delegate_to, variables)
-            if _user_has_set_retries(connection, host_vars):
+            if _user_has_set_retries(connection):
                 retries = int(connection.get_option("reconnection_retries"))
             elif has_plan or not _has_login_password(connection):
                 retries = DEFAULT_RETRIES
@@ -217,11 +216,6 @@ def _has_login_password(connection: ConnectionBase) -> bool:
     return connection.has_option("password") and bool(connection.get_option("password"))
 
 
-def _user_has_set_retries(connection: ConnectionBase, variables: Mapping[str, Any]) -> bool:
-    """Return whether the user has set the number of SSH reconnection retries.
-
-    The origin of an option leaves out variables in the first releases of ansible-core 2.19.
-    """
-    return (
-        "ansible_ssh_retries" in variables or connection.get_option_and_origin("reconnection_retries")[1] != "default"
-    )
+def _user_has_set_retries(connection: ConnectionBase) -> bool:
+    """Return whether the user has set the number of SSH reconnection retries."""
+    return bool(connection.get_option_and_origin("reconnection_retries")[1] != "default")

@@ -148,6 +148,6 @@ SIDE_BY_SIDE = FeatureApiRequirements([
     PrivateApiName("ansible.playbook.play", "Play._uuid", _instantiate),
     PrivateApiName("ansible.utils.display", "Display.set_queue"),
     PrivateApiName("ansible.utils.vars", "random_int"),
-    PrivateApiName("ansible._internal._rpc_host", "LocalManager._shared_instance", since="2.21"),
-    PrivateApiName("ansible._internal._rpc_host", "_server_ready", since="2.21"),
+    PrivateApiName("ansible._internal._rpc_host", "LocalManager._shared_instance"),
+    PrivateApiName("ansible._internal._rpc_host", "_server_ready"),
 ])  # fmt: skip

@@ -14,8 +14,6 @@ from typing import Any, NamedTuple
 from ansible.errors import AnsibleError
 from ansible.release import __version__
 
-from ..supported_core import is_ansible_core_at_least
-
 
 class PrivateApiMissing(AnsibleError):  # type: ignore[misc]  # Ansible has no types.
     """Raised if the installed ansible-core lacks a private class, method or attribute that the collection uses."""
@@ -25,13 +23,12 @@ class PrivateApiName(NamedTuple):
     """A reference to a private class, method or attribute of ansible-core, which any release may move or remove.
 
     ``path`` is ``NAME`` or ``CLASS.NAME`` within ``module``. For an attribute that only instances have,
-    ``find_instance`` returns an instance of the class. Releases before ``since`` do not need the name.
+    ``find_instance`` returns an instance of the class.
     """
 
     module: str
     path: str
     find_instance: Callable[[Any], object] | None = None
-    since: str = "2.19"
 
     def __str__(self) -> str:
         return f"{self.module}.{self.path}"
@@ -73,11 +70,11 @@ class PrivateApiName(NamedTuple):
             setattr(owner, self.attribute, call_wrapper)
 
     def is_missing(self) -> bool:
-        """Return whether this private API name is needed on the installed release of ansible-core, but absent."""
+        """Return whether this private API name is absent from the installed ansible-core."""
         try:
             self.look_up()
         except PrivateApiMissing:
-            return is_ansible_core_at_least(self.since)
+            return True
         return False
 
     @contextmanager

@@ -14,12 +14,12 @@ import io
 import os
 import pickle
 import secrets
-import sys
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Any
 
 from ansible import context
+from ansible._internal._rpc_host import LocalManager, _server_ready
 from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.inventory.host import Host
 from ansible.playbook.block import Block
@@ -75,10 +75,9 @@ class InnerPlayQueueManager(TaskQueueManager):  # type: ignore[misc]
     def __init__(self, outer_play: Play, play_data: dict[str, Any], on_event: Callable[..., None]):
         # Each worker would go on counting where the run was, and callbacks tell tasks apart by these ids.
         unique_ids.random_int = secrets.token_hex(4)
-        # From 2.21 on, add_host and group_by ask a server in the process that started it. This play needs its own.
-        if server := sys.modules.get("ansible._internal._rpc_host"):
-            server.LocalManager._shared_instance = None
-            server._server_ready.clear()
+        # add_host and group_by ask a server in the process that started it. This play needs its own.
+        LocalManager._shared_instance = None
+        _server_ready.clear()
         # The action's own context has the passwords of the task's host. The worker's has those that were typed.
         play_context = WORKER_PLAY_CONTEXT.look_up()
         passwords = {"conn_pass": play_context.password, "become_pass": play_context.become_pass}

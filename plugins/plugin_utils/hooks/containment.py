@@ -78,7 +78,7 @@ def _ensure_result_registered(task: Task) -> str:
     if isinstance(task.register, str):
         return task.register
     name = f"atlasdb_hook_{get_task_id(task).replace('-', '_')}"
-    # From ansible-core 2.21 on, a loaded task has a dictionary of all that it registers.
+    # A loaded task has a dictionary of all that it registers.
     added = create_task_in_same_block(task, {_FAIL_ACTION: {}, "register": name}).register
     task.register = {**task.register, **added} if task.register else added
     return name

@@ -151,7 +151,7 @@ class HookDryRun:
 
     def mark_task_outputs_unknown(self, task: Task) -> None:
         """Mark the variables that ``task`` registers or sets as not known yet, whether it runs on this node or not."""
-        # From ansible-core 2.21 on, register may be a dictionary of names.
+        # register may be a dictionary of names.
         self.output_names.update((task.register,) if isinstance(task.register, str) else task.register or ())
         if _get_module_name(task) == "set_fact":
             self.output_names.update(task.args)

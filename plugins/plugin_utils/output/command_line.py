@@ -16,6 +16,7 @@ from typing import Any, NamedTuple, cast
 
 from ansible import constants, context
 from ansible.errors import AnsibleError
+from ansible.module_utils.secrets import mask_secrets
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
 from ansible.template import is_trusted_as_template, trust_as_template
@@ -38,11 +39,6 @@ from ..ansible_insides.objects import find_playbook_options
 from ..inventory.internal_variables import COLLECTION
 from .call_environment import find_ansible_environment
 from .public_values import are_ssh_options_safe_to_print, is_variable_safe_to_print
-
-try:
-    from ansible.module_utils.secrets import mask_secrets
-except ImportError:  # Before 2.22, ansible-core hides nothing in what it displays.
-    mask_secrets = None
 
 COLLECTION_NAME = "atlasdb.timelock"
 _PER_PLAYBOOK_VARIABLES = (
@@ -108,7 +104,7 @@ def mark_hidden_words(text: str) -> str:
     With Ansible's own mark, the command would run. If ANSIBLE_CONFIG then named no file, it would use the default
     settings, and maybe another inventory.
     """
-    if mask_secrets is None or "ansible-playbook" not in text:
+    if "ansible-playbook" not in text:
         return text
     lines = mask_secrets(text).split("\n")
     return "\n".join(

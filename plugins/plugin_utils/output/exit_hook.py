@@ -26,8 +26,6 @@ from types import FrameType
 
 from ansible.errors import ExitCode
 
-from ..supported_core import MIN_CORE_VERSION_FOR_STEPS, is_ansible_core_at_least
-
 _EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _WORKER_EXIT_SECONDS = 2.0
 _GRACEFUL_EXIT_SECONDS = 10
@@ -44,10 +42,6 @@ def register_exit_callback(callback: Callable[[bool], None]) -> None:
     Does nothing outside the main process of a run. A SIGHUP that is ignored, as by ``nohup``, stays ignored.
     """
     main_pid, on_ctrl_c = os.getpid(), signal.getsignal(signal.SIGINT)
-    if not is_ansible_core_at_least(MIN_CORE_VERSION_FOR_STEPS):
-        # Such a version replaces the handlers of signals at each task. It stops no service, so a normal exit will do.
-        atexit.register(callback, False)
-        return
     # Ansible handles SIGTERM from the moment that it has made the queue of a run.
     if multiprocessing.parent_process() or not (callable(on_ctrl_c) and callable(signal.getsignal(signal.SIGTERM))):
         return

@@ -6,5 +6,5 @@ galaxy_info:
   author: the atlasdb.timelock authors
   description: A node of an AtlasDB service - check it, stop it, configure it, start it
   license: GPL-3.0-or-later
-  min_ansible_version: "2.19"
+  min_ansible_version: "2.22"
 dependencies: []

@@ -6,5 +6,5 @@ galaxy_info:
   author: the atlasdb.timelock authors
   description: The handover of AtlasDB services from their embedded timestamp service to TimeLock
   license: GPL-3.0-or-later
-  min_ansible_version: "2.19"
+  min_ansible_version: "2.22"
 dependencies: []

@@ -6,5 +6,5 @@ galaxy_info:
   author: the atlasdb.timelock authors
   description: The servers of a TimeLock cluster - install, found, configure, restart and upgrade them
   license: GPL-3.0-or-later
-  min_ansible_version: "2.19"
+  min_ansible_version: "2.22"
 dependencies: []

@@ -7,8 +7,8 @@ Ansible forks a process for each task and host, and each of them compiles its te
 Python's garbage collector write to memory that it shares with its parent. Here what templates and collections compile
 to is kept, and so is what modules are packed to; plugins are loaded before the forks, and the collector leaves alone
 what was there before. Ansible looks a thousand times a second whether a task has ended: here it does so less often.
-With ansible-core 2.22 some tasks get no process (fewer_workers.py), and runs and modules import next to nothing
-(fork_server.py, forked_modules.py).
+Some tasks get no process (fewer_workers.py), and runs and modules import next to nothing (fork_server.py,
+forked_modules.py).
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ import types
 from ansible.release import __version__
 from compiled_once import FOLDER, keep, kept, key_of
 
-TRIED = ("2.19.", "2.21.", "2.22.")
-"""This reaches into Ansible: versions other than these are left as they are."""
+TRIED = "2.22."
+"""This reaches into Ansible: later versions are left as they are."""
 
 SECONDS_BETWEEN_LOOKS = 0.02
 
@@ -149,13 +149,11 @@ def _share_packed_modules():
 
 
 def _fork_less(strategies):
-    """Earlier versions hand a task to its worker in other ways."""
-    if __version__.startswith("2.22."):
-        # While all workers are busy, Ansible looks for a free one ten thousand times a second.
-        strategies.time = types.SimpleNamespace(sleep=lambda _seconds: time.sleep(SECONDS_BETWEEN_LOOKS))
-        importlib.import_module("fewer_workers").use_in(strategies)
-        local = importlib.import_module("ansible.plugins.loader").connection_loader.get("local", class_only=True)
-        importlib.import_module("forked_modules").use_in(local)
+    # While all workers are busy, Ansible looks for a free one ten thousand times a second.
+    strategies.time = types.SimpleNamespace(sleep=lambda _seconds: time.sleep(SECONDS_BETWEEN_LOOKS))
+    importlib.import_module("fewer_workers").use_in(strategies)
+    local = importlib.import_module("ansible.plugins.loader").connection_loader.get("local", class_only=True)
+    importlib.import_module("forked_modules").use_in(local)
 
 
 def _clean_only_facts(manager):

@@ -102,7 +102,7 @@ class RelayedHandshake:
         return self._to_send.read()
 
     def _get_server_certificate(self) -> Any:
-        """Return the server's certificate, or None. Before Python 3.13, no public API has it in mid-handshake."""
+        """Return the server's certificate, or None. No public API has its fields in mid-handshake."""
         client: Any = self._client
         return next(iter(client._sslobj.get_unverified_chain() or []), None)
 

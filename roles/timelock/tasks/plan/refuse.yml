@@ -10,7 +10,6 @@
     - groups['atlasdb_services'] | default([]) | length > 0
     - not ansible_check_mode
 
-# Before 2.19.4, ansible-core would crash on an import here, and not show why the plan is refused.
 - name: Clean up
   ansible.builtin.include_tasks: ending/clean_up.yml
   vars:

@@ -24,7 +24,7 @@ def _import(name):
 
 def _import_plugins():
     """Import each plugin but that of side by side, and return their names."""
-    folder = Path(_import("plugin_utils.supported_core").__file__).parents[1]
+    folder = Path(importlib.import_module(PLUGINS).__file__).parent
     files = [file for kind in ("action", "filter", "callback") for file in folder.glob(f"{kind}/*.py")]
     return [_import(f"{file.parent.name}.{file.stem}").__name__ for file in files if file.stem != "service_play"]
 

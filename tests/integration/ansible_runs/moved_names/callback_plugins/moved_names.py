@@ -19,10 +19,9 @@ from types import ModuleType
 from ansible.plugins.callback import CallbackBase
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides import features
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.names import FeatureApiRequirements
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_ansible_core_at_least
 
 FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, FeatureApiRequirements)}
-NAMES = {str(name): name for feature in FEATURES.values() for name in feature if is_ansible_core_at_least(name.since)}
+NAMES = {str(name): name for feature in FEATURES.values() for name in feature}
 PRIVATE_MODULES = re.compile(r"ansible\.(_internal|cli|executor|playbook|plugins\.strategy)\b")
 """The classes of these may move too."""
 _ABSENT = object()
