@@ -3,4 +3,4 @@
 # they need of the system. How to build one: docs/execution-environment.md.
 version: 3
 dependencies:
-  python: requirements.txt
+  python: meta/ee-requirements.txt

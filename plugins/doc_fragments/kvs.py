@@ -160,8 +160,8 @@ class ModuleDocFragment:
 options:
 {_KVS}
 requirements:
-  - psycopg (for PostgreSQL), where the module runs
-  - cassandra-driver (for Cassandra), where the module runs
+  - psycopg 3.3.11 or later (for PostgreSQL), where the module runs
+  - cassandra-driver 3.30.1 or later (for Cassandra), where the module runs
 notes:
   - Every call has a timeout. On PostgreSQL the module waits 20 seconds for an answer, and 5 seconds for a lock. On
     Cassandra it retries for 45 seconds if too few replicas answer.

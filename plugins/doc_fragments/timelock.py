@@ -41,7 +41,7 @@ options:
     type: float
     default: 30.0
 requirements:
-  - requests (2.32.2 or later, with urllib3 2.2 or later), where the module runs
+  - requests (2.34.2 or later, with urllib3 2.8.1 or later), where the module runs
 """
 
     PROOF = r"""

@@ -148,7 +148,8 @@ attributes:
     description: Nothing is changed. What would change on the nodes is in RV(services).
     support: none
 requirements:
-  - psycopg, where the module runs
+  - psycopg 3.3.11 or later (for PostgreSQL), where the module runs
+  - cassandra-driver 3.30.1 or later (for Cassandra), where the module runs
 seealso:
   - module: atlasdb.timelock.client_config_info
   - module: atlasdb.timelock.handover_check

@@ -64,6 +64,14 @@ _RBAC_ADVICE = (
 )
 
 
+def check_websocket_library() -> Refusal | None:
+    """Return a refusal if the library is missing without which no port of a pod can be forwarded."""
+    if websocket is not None:
+        return None
+    found = "The Python library websocket-client is missing, and timelock_via_kubernetes needs it."
+    return Refusal("controller-requirements", found, "Run: pip install 'websocket-client>=1.9.2'.")
+
+
 class KubectlProxy:
     """A ``kubectl proxy`` process for one context, through which objects are listed and pod ports are forwarded.
 
@@ -117,10 +125,6 @@ class KubectlProxy:
 
         Whether anything listens there shows only later.
         """
-        if websocket is None:
-            raise ClusterRouteError(
-                "The Python library websocket-client is missing.", "Run: pip install websocket-client."
-            )
         url = f"ws://localhost/api/v1/namespaces/{pod.namespace}/pods/{pod.name}/portforward?ports={port}"
         try:
             tunnel = websocket.create_connection(

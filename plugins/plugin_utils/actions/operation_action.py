@@ -83,8 +83,12 @@ class OperationAction(ReconnectingAction):
     def _run_here(self, task_vars: dict, route: NetworkRoute, call: Call) -> Result:
         """Run the operation in this process. ``route`` leads to whatever is not in the cluster."""
         if not self._into_cluster and (namespaces := self._variable(task_vars, VIA_KUBERNETES_VARIABLE)):
-            from .kubernetes_route import KubernetesRoute  # no other run pays for this
+            # No other run pays for these imports.
+            from .kubectl_proxy import check_websocket_library
+            from .kubernetes_route import KubernetesRoute
 
+            if refusal := check_websocket_library():
+                return refusal.result()
             named = [str(one).strip() for one in check_type_list(namespaces)]
             self._into_cluster = KubernetesRoute(named, self.viewpoint(task_vars))
         with use_route(self._into_cluster.copy_with_non_cluster_route(route) if self._into_cluster else route):

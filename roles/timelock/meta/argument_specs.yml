@@ -251,8 +251,8 @@ argument_specs:
           - Only the playbook C(status) lets you set this variable to a host other than the controller. If you name such
             a host, every other playbook refuses to run (C(delegate-elsewhere)). For those playbooks, name a jump host
             in O(timelock_via) instead.
-          - The host that you name needs the packages of the collection's C(requirements.txt), and the files that
-            O(timelock_ca_path) and similar variables name.
+          - The host that you name needs the packages of the collection's C(requirements.txt), for Cassandra also
+            C(cassandra-driver), and the files that O(timelock_ca_path) and similar variables name.
       timelock_pipelining:
         type: bool
         default: true

@@ -35,8 +35,7 @@ def commit_checkout(folder: Path) -> str:
     return f"git+file://{folder}"
 
 
-# In CI, molecule migrates with an installed tarball.
-@pytest.mark.parametrize("publish", [commit_checkout, pytest.param(build_tarball, marks=pytest.mark.long("faults"))])
+@pytest.mark.parametrize("publish", [build_tarball, pytest.param(commit_checkout, marks=pytest.mark.long("faults"))])
 def test_an_installed_collection_migrates_with_only_its_four_folders(lab, tmp_path, publish):
     home = tmp_path / "home"
     home.mkdir()

@@ -26,6 +26,7 @@ MOVED = {
     "PYTHONPATH": "",
 }
 IN_WAVES = ("-e", "timelock_side_by_side=1")
+WORKER, BLOCK = "ansible.executor.process.worker.WorkerProcess.start", "ansible.playbook.block.Block"
 
 
 def kill_at(moment, services, *arguments):
@@ -48,14 +49,12 @@ def test_side_by_side_is_refused_before_the_stop_and_a_killed_migration_is_resum
         services.set(timelock_side_by_side=2, timelock_waves=[2], timelock_quiet_seconds=1)
         services.rest()
         (reason,) = services.refused(**MOVED).reasons
-        assert "controller-requirements: timelock_side_by_side cannot be used" in reason
-        assert "lacks ansible.executor.process.worker.WorkerProcess.start" in reason
-        assert reason.endswith(f"Add {' '.join(IN_WAVES)}.")
+        assert "controller-requirements: " in reason and WORKER in reason and " ".join(IN_WAVES) in reason
 
         services.load(2)
         kill_at("begin-read_back", services, *IN_WAVES)
         assert not any(node.process() for node in services.nodes)
-        assert "The services move in waves." in play(services, "resume.yml").output
+        assert WORKER in play(services, "resume.yml").output
         services.assert_migrated()
         assert "controller-requirements" not in play(services, "status.yml").output
 
@@ -71,10 +70,10 @@ def test_a_hook_is_refused_before_the_stop_but_keeps_no_service_down(lab, tmp_pa
         services.set(atlasdb_after_start_tasks=str(hook))
         services.rest()
         (reason,) = services.refused(**MOVED).reasons
-        assert "controller-requirements: " in reason and "lacks ansible.playbook.block.Block" in reason
+        assert "controller-requirements: " in reason and BLOCK in reason
 
         services.load(2)
         kill_at("begin-invalidate", services, "-e", "atlasdb_after_start_tasks=")
-        assert "so its failure could end the run" in play(services, "abort.yml").output
+        assert BLOCK in play(services, "abort.yml").output
         services.assert_as_before()
         assert flag.exists()

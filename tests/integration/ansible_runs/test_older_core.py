@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The ansible-core of a distribution, which is too old."""
+"""A controller that is too old gets one sentence, before any plugin is loaded."""
 
 import subprocess
 import sys
@@ -10,50 +10,65 @@ import sys
 import pytest
 
 from lab import playbooks
-from support.fleets.fleet import fleet, lab
-from support.machine.other_core import install_core
+from lab.hosts import conda
+from support.node_parts.booted import or_skip
 
-__all__ = ["lab"]
-
+PLAYBOOKS = sorted(path.stem for path in (playbooks.ROOT / "playbooks").glob("*.yml"))
+ROLES = sorted(path.name for path in (playbooks.ROOT / "roles").iterdir())
+CALLBACK = {"ANSIBLE_STDOUT_CALLBACK": "atlasdb.timelock.progress"}
 INVENTORY = "[atlasdb_services]\norders-1\n[timelock_servers]\ntl-1\n[all:vars]\nansible_connection=local\n"
 INVENTORY += "timelock_plan_file=plan.json\ntimelock_workflow_job_template=migrate\n"
+PRETENDING = """
+import sys, ansible.release
+from ansible.cli.playbook import main
+ansible.release.__version__, sys.version_info = {core!r}, {python!r}
+main(["ansible-playbook", *sys.argv[1:]])
+"""
 
 
-def play_with(core, inventory, playbook):
-    """The exit status and the output of a playbook, with the ansible-core in that folder."""
-    run = subprocess.run(
-        [sys.executable, "-m", "ansible.cli.playbook", "-i", inventory, f"atlasdb.timelock.{playbook}"],
-        env=playbooks.environment(PYTHONPATH=str(core)), cwd=core.parent, input="", capture_output=True, text=True,
+def pretend(core, python):
+    """The command of an ansible-playbook that says it has these versions."""
+    return [sys.executable, "-c", PRETENDING.format(core=core, python=python)]
+
+
+def play(command, folder, playbook, **settings):
+    (folder / "inventory.ini").write_text(INVENTORY)
+    return subprocess.run(
+        [*command, "-i", "inventory.ini", playbook], env=playbooks.environment(**settings), cwd=folder, input="",
+        capture_output=True, text=True,
     )  # fmt: skip
-    return run.returncode, run.stdout + run.stderr
+
+
+def write_play(folder, keywords):
+    (folder / "site.yml").write_text(f"- {{hosts: localhost, gather_facts: false, {keywords}}}")
+    return "site.yml"
+
+
+@pytest.mark.parametrize(
+    ("core", "python", "settings"),
+    [pytest.param("2.21.7", (3, 15, 1), {}, id="core"), pytest.param("2.22.1", (3, 13, 9), CALLBACK, id="python")],
+)
+def test_an_older_core_or_python_ends_the_run_at_once(tmp_path, core, python, settings, snapshot):
+    run = play(pretend(core, python), tmp_path, "atlasdb.timelock.migrate", **settings)
+    assert (run.returncode, run.stdout) == (1, "")
+    assert run.stderr.splitlines()[-1] == snapshot
+
+
+@pytest.mark.parametrize(("core", "is_refused"), [("2.9.27", True), ("2.22.0rc1", False), ("3.0.0.dev0", False)])
+def test_a_filter_alone_fails_only_on_an_older_core(tmp_path, core, is_refused):
+    tasks = """tasks: [debug: {msg: '{{ [] | atlasdb.timelock.base_urls("http") }}'}]"""
+    run = play(pretend(core, (3, 14, 0)), tmp_path, write_play(tmp_path, tasks))
+    said = run.stdout + run.stderr
+    assert (bool(run.returncode), core in said) == (is_refused, is_refused) and "Traceback" not in said, said
 
 
 @pytest.mark.long("oldest")
-@pytest.mark.parametrize("version", ["2.14.18", "2.16.14", "2.18.6"])
-def test_every_playbook_names_the_version_that_it_needs(version, tmp_path):
-    core, inventory = tmp_path / "core", tmp_path / "inventory.ini"
-    install_core(version, core)
-    inventory.write_text(INVENTORY)
-    for playbook in sorted((playbooks.ROOT / "playbooks").glob("*.yml")):
-        status, said = play_with(core, inventory, playbook.stem)
-        assert status and said.count(f"or later, not {version}") == 1 and "a bug" not in said, (playbook, said)
-
-
-@pytest.mark.long("oldest")
-def test_a_core_that_cannot_load_the_steps_still_plans_and_names_the_one_that_migrates(lab, tmp_path):
-    early, named = tmp_path / "early", tmp_path / "named"
-    install_core("2.19.3", early)
-    with fleet(lab, tmp_path, 1) as services:
-        status, said = play_with(early, services.inventory, "plan")
-        assert status == 0 and "needs ansible-core 2.19.4 or later" in said, said
-        status, said = play_with(early, services.inventory, "status")
-        assert status == 0 and "embedded" in said and "2.19.4" not in said, said
-
-        status, said = play_with(early, services.inventory, "migrate")
-        assert status and "pip install --upgrade 'ansible-core>=2.19.4'" in said and "a bug" not in said, said
-        services.assert_as_before()
-
-        install_core("2.19.4", named)
-        status, said = play_with(named, services.inventory, "migrate")
-        assert status == 0, said
-        services.assert_migrated()
+def test_every_playbook_and_role_names_the_versions_on_a_python_that_cannot_compile_the_plugins(tmp_path):
+    command = [or_skip(conda.installed, "python=3.9", "ansible-core=2.15.2") / "bin/ansible-playbook"]
+    runs = [play(command, tmp_path, f"atlasdb.timelock.{playbook}") for playbook in PLAYBOOKS]
+    runs += [play(command, tmp_path, write_play(tmp_path, f"roles: [atlasdb.timelock.{role}]")) for role in ROLES]
+    runs += [play(command, tmp_path, "atlasdb.timelock.plan", **CALLBACK)]
+    for run in runs:
+        last = run.stderr.splitlines()[-1]
+        assert run.returncode == 1 and all(version in last for version in ("2.22", "3.14", "2.15.2", "3.9.")), run
+        assert "Traceback" not in run.stderr and "ERROR" not in run.stderr, run

@@ -1,7 +1,10 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster of real Cassandra: nodes on loopback addresses of their own, so that they have the real ports."""
+"""A cluster of real Cassandra: nodes on loopback addresses of their own, so that they have the real ports.
+
+The driver is imported where it is used, so that tests are collected on a Python that has no build of it.
+"""
 
 from __future__ import annotations
 
@@ -15,18 +18,17 @@ import subprocess
 import time
 from collections.abc import Sequence
 from pathlib import Path
-
-from cassandra import ConsistencyLevel, DriverException
-from cassandra.auth import PlainTextAuthProvider
-from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster as Driver, ExecutionProfile, NoHostAvailable, Session
-from cassandra.policies import DCAwareRoundRobinPolicy, FallthroughRetryPolicy
-from cassandra.query import SimpleStatement
+from typing import TYPE_CHECKING
 
 from lab import java
 from lab.cassandra import addresses, certificates, configuration, distribution, schema
 from lab.cassandra.distribution import DEFAULT_VERSION, Version
 from lab.cassandra.schema import quoted
 from lab.processes import LAB_VARIABLE, Process, end, identify, is_alive, send, wait_gone
+
+if TYPE_CHECKING:
+    from cassandra.cluster import Session
+    from cassandra.query import SimpleStatement
 
 START_SECONDS = 600
 """Three nodes on a busy machine have needed more than 120."""
@@ -39,6 +41,9 @@ FIRST_LOGIN = ("cassandra", "cassandra")
 
 def _hand_out(table: str) -> SimpleStatement:
     """A reading at ALL, which brings what logins are and may, written on one node, to all others."""
+    from cassandra import ConsistencyLevel
+    from cassandra.query import SimpleStatement
+
     return SimpleStatement(f"SELECT * FROM system_auth.{table}", consistency_level=ConsistencyLevel.ALL)
 
 
@@ -185,6 +190,11 @@ class Cassandra:
         return self._connect((SUPERUSER, self.settings["password"]), **options)
 
     def _connect(self, login: tuple[str, str], **options: object) -> Session:
+        from cassandra import ConsistencyLevel
+        from cassandra.auth import PlainTextAuthProvider
+        from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster as Driver, ExecutionProfile
+        from cassandra.policies import DCAwareRoundRobinPolicy, FallthroughRetryPolicy
+
         profile = ExecutionProfile(
             DCAwareRoundRobinPolicy(configuration.DATACENTER), FallthroughRetryPolicy(), ConsistencyLevel.QUORUM,
             ConsistencyLevel.SERIAL, REQUEST_SECONDS,
@@ -301,6 +311,8 @@ class Cassandra:
 
         A node that knows itself alone is all that there is, for itself.
         """
+        from cassandra import DriverException
+
         if len(self.addresses) == 1:
             return
 
@@ -319,6 +331,9 @@ class Cassandra:
 
     def _retry(self, action, deadline: float) -> None:
         """Raises RuntimeError with the log's end of the first node."""
+        from cassandra import DriverException
+        from cassandra.cluster import NoHostAvailable
+
         while True:
             try:
                 action()

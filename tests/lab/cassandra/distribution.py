@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import functools
+import importlib.util
 from pathlib import Path
 from typing import NamedTuple
 
@@ -54,6 +55,8 @@ VERSIONS = {
 @functools.cache
 def why_not(version: str) -> str | None:
     """Why this version cannot run here, in one line, or None once its jars are in the cache. Raises WrongContent."""
+    if importlib.util.find_spec("cassandra") is None:
+        return "Python lacks the library cassandra-driver, which has builds only up to Python 3.14."
     try:
         java.find_older()
         jars(version)

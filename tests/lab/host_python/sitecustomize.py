@@ -19,9 +19,10 @@ from compiled_once import FOLDER, keep, kept, key_of
 _compile = zipimport._compile_source
 
 
-def _compiled(name: str, source: bytes) -> object:
+def _compiled(name: str, source: bytes, *module: str) -> object:
+    """Python 3.15 also passes the name of the module."""
     key = key_of(source)
-    return kept(key) or keep(key, _compile(name, source))
+    return kept(key) or keep(key, _compile(name, source, *module))
 
 
 if FOLDER:

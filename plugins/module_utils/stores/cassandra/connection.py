@@ -21,7 +21,11 @@ from ...tls.context import create_client_context
 from ..interface import REJECTED, stray_space
 from ..session_names import StoreSession
 
-_LACKING = "is missing.", "Run: pip install cassandra-driver."
+_LACKING = (
+    "is missing.",
+    "Run: pip install 'cassandra-driver>=3.30.1'. If it has no build for your Python, pip needs a C compiler and"
+    " libev's headers.",
+)
 try:
     from cassandra import (
         AuthenticationFailed,
@@ -47,8 +51,9 @@ except ImportError:
 except DependencyException:
     Cluster = None
     _LACKING = (
-        "was built without libev, and Python 3.12 and later have nothing that it could use instead.",
-        "Run: pip install --force-reinstall --only-binary cassandra-driver cassandra-driver.",
+        "was built without libev, which it needs.",
+        "Run: pip install --force-reinstall --no-cache-dir cassandra-driver. If it has no build for your Python,"
+        " install libev's headers first.",
     )
 else:
     # Without a handler of its own the driver's warnings would go to the terminal.

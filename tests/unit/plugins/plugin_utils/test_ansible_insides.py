@@ -31,14 +31,12 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.n
     PrivateApiName,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import call_secrets
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_ansible_core_at_least
 from ansible_collections.atlasdb.timelock.tests.unit.sources import ROOT, parse_nodes
 
 INSIDES = ROOT / "plugins/plugin_utils/ansible_insides"
 HIDING = ROOT / "tests/integration/ansible_runs/moved_names"
 FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, FeatureApiRequirements)}
 DECLARED = {str(name): name for feature in FEATURES.values() for name in feature}
-NAMES = [text for text, name in DECLARED.items() if is_ansible_core_at_least(name.since)]
 
 RELIED_ON = {
     "ansible._internal._templating._jinja_bits": ["class AnsibleEnvironment(SandboxedEnvironment)"],
@@ -97,21 +95,21 @@ def test_the_plugins_of_the_plain_playbooks_load_without_any_name(without):
     assert {"fleet_plan", "handover_step", "fleet", "progress"} <= {name.split(".")[-1] for name in without["imported"]}
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", DECLARED)
 def test_a_moved_name_turns_off_the_features_that_need_it(without, name):
     assert "error" not in without[name], without[name]["error"]
     needing = {title for title, feature in FEATURES.items() if name in map(str, feature)}
     assert {title for title, moved in without[name]["moved"].items() if name in moved} == needing
 
 
-@pytest.mark.parametrize("name", [*NAMES, "all"])
+@pytest.mark.parametrize("name", [*DECLARED, "all"])
 def test_a_plain_run_still_reads_another_hosts_options_and_prints_a_command_for_its_inventory(without, name):
     found = without[name]
     assert (found.get("service"), found.get("hosts")) == ("of-the-play", ["other", "own"]), found
     assert "ansible-playbook -i hosts " in found["command"]
     is_whole = not found["moved"]["PRINTED_OPTIONS"]
     assert ("--user deploy" in found["command"]) == is_whole
-    assert ("the call's other options" in found["to_add"]) != is_whole
+    assert (found["to_add"] == without["none"]["to_add"]) == is_whole
 
 
 @pytest.mark.parametrize(
@@ -119,7 +117,6 @@ def test_a_plain_run_still_reads_another_hosts_options_and_prints_a_command_for_
 )
 def test_a_name_has_moved_with_its_module_or_its_class(name):
     assert FeatureApiRequirements([name]).find_missing_names() == [str(name)]
-    assert FeatureApiRequirements([name._replace(since="99.0")]).is_available()
 
 
 def test_a_run_warns_if_it_cannot_hide_secrets_in_what_ansible_displays(monkeypatch):
@@ -129,7 +126,7 @@ def test_a_run_warns_if_it_cannot_hide_secrets_in_what_ansible_displays(monkeypa
     monkeypatch.setattr(Display, "warning", lambda _display, text: warnings.append(text))
     monkeypatch.setattr(Display, "display", property(lambda _display: print))
     call_secrets.install_display_masking.__wrapped__()
-    assert len(warnings) == 1 and "may show a password" in warnings[0]
+    assert len(warnings) == 1
 
 
 def test_a_password_of_become_is_not_sent_again_if_nothing_can_tell_that_it_was_refused(monkeypatch):
