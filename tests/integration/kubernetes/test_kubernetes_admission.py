@@ -86,7 +86,7 @@ def test_the_plan_refuses_each_write_and_pod_that_the_cluster_would_reject_and_n
             services.own[workload] = variables
         for workload, variables in services.own.items():
             if variables == AS_OPERATOR:
-                grant_documented_role(workload, "## Kubernetes", workload.namespace)
+                grant_documented_role(workload, "kubernetes-role", workload.namespace)
         services.write()
         logins = ":".join(cluster.environment(user)["KUBECONFIG"] for user in (services.user, OPERATOR))
 

@@ -6,8 +6,6 @@
 from __future__ import annotations
 
 import json
-import re
-from pathlib import Path
 
 import pytest
 import yaml
@@ -17,12 +15,11 @@ from lab.kubernetes.pod import INSTALL
 from lab.kubernetes.shape import RECREATE, Shape
 from support.faults.kills import kill_at
 from support.fleets.workloads import cluster, lab, workloads
+from support.snippets import read_snippet
 
 __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
-
-PAGE = (Path(__file__).parents[3] / "docs/kubernetes.md").read_text()
 
 
 def _patch(workload, patch: dict, manager: str = "somebody") -> None:
@@ -98,7 +95,7 @@ def test_an_immutable_file_and_an_owners_autoscaler_are_refused_and_the_manuals_
         with pytest.raises(RuntimeError, match="immutable"):
             deploy({"configMapGenerator": [generated]})
 
-        documented = re.search(r"# An immutable configuration\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1]
+        documented = read_snippet("kubernetes.md", "mutable-copy")
         deploy(yaml.safe_load(documented.replace("orders", workload.name)))
         workload.kubectl("delete", "horizontalpodautoscaler/of-the-owner")
         services.set(atlasdb_kubernetes_paused=["ConfigMap"])

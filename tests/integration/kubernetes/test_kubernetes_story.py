@@ -40,7 +40,7 @@ def _logs(workload) -> str:
 def test_a_deployment_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(), start=False) as services:
         (workload,) = services.workloads
-        grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        grant_documented_role(workload, "kubernetes-role", workload.namespace)
         services.user = OPERATOR
         services.start()
         spec = workload.get(workload.unit)["spec"]

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import subprocess
 from pathlib import Path
 
@@ -26,9 +25,9 @@ from lab.kubernetes.machine import ADDRESS
 from lab.kubernetes.pod import CONF, INSTALL, TRUST_STORE
 from lab.kubernetes.shape import NATIVE, Shape
 from lab.lab import Lab
-from support.databases.documented_rights import PAGE
 from support.faults.samples import some
 from support.fleets.workloads import cluster, workloads
+from support.snippets import read_snippet
 from support.tls.tls_parts import Authority
 
 __all__ = ["cluster"]
@@ -53,9 +52,10 @@ def lab(cluster, tmp_path_factory):
 
 def grant(workload, resources: str) -> None:
     """The documented Role, and those of the documented further rules that are for these resources."""
-    section = PAGE.partition("## Kubernetes\n")[2].replace("orders", workload.name).replace("shop", workload.namespace)
-    role = yaml.safe_load(re.search(r"```yaml\n(.*?)```", section, re.DOTALL)[1])
-    further = yaml.safe_load(re.search(r"### A test connection.*?```yaml\n(.*?)```", section, re.DOTALL)[1])
+    snippets = (read_snippet("privileges.md", name) for name in ("kubernetes-role", "kubernetes-trial"))
+    role, further = (
+        yaml.safe_load(text.replace("orders", workload.name).replace("shop", workload.namespace)) for text in snippets
+    )
     role["rules"] += [rule for rule in further if rule["resources"][0] in resources.split()]
     reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": role["metadata"]["name"]}
     binding = {"subjects": [{"kind": "User", "name": OPERATOR}], "roleRef": reference}

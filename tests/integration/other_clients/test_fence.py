@@ -9,7 +9,6 @@ from __future__ import annotations
 import os
 import re
 import signal
-from pathlib import Path
 
 import psycopg
 import pytest
@@ -21,11 +20,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from support.databases.stores import opened, refused
+from support.snippets import read_snippet
 
 __all__ = ["opened"]
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/setups/fence.md").read_text(encoding="utf-8")
-STATEMENTS = re.search(r"## The logins on PostgreSQL\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
+STATEMENTS = read_snippet("setups/fence.md", "postgres-logins").splitlines()
 HOLDER = {"user": "alice", "host": "controller", "pid": 1, "since": "now", "run_id": "one"}
 NEW = {"username": "orders_2", "password": "new"}
 RUN = {"run_id": "one", "epoch": 1}

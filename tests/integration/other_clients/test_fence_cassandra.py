@@ -27,11 +27,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
-from other_clients.test_fence import HOLDER, NEW, PAGE, change
+from other_clients.test_fence import HOLDER, NEW, change
 from support.databases.stores import opened, refused
 from support.databases.thrift_session import ThriftSession
 from support.faults.samples import some
 from support.machine import cassandra_here
+from support.snippets import read_snippet
 
 __all__ = ["opened"]
 
@@ -44,7 +45,7 @@ NoHostAvailable = pytest.importorskip("cassandra.cluster").NoHostAvailable
 one_version = pytest.mark.parametrize("whole", cassandra_here.USUAL, indirect=True)
 """Of tests that are about what this collection makes of it, and not about what Cassandra does."""
 
-STATEMENTS = re.search(r"## The logins on Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
+STATEMENTS = read_snippet("setups/fence.md", "cassandra-logins").splitlines()
 BOUND = 1_010_000
 READ = 'SELECT value FROM orders."_timestamp" WHERE key = 0x7473 AND column1 = 0x7473 AND column2 = -1'
 CAS = (

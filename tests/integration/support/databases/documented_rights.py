@@ -8,10 +8,12 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+from support.snippets import read_snippet
+
 PAGE = (Path(__file__).resolve().parents[4] / "docs/privileges.md").read_text(encoding="utf-8")
-STATEMENTS = re.search(r"## PostgreSQL\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
-CASSANDRA = re.search(r"## Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
-SINCE_4_0 = re.search(r"On Cassandra 4\.0 or later,[^`]*`(.*?)`", PAGE).group(1)
+STATEMENTS = read_snippet("privileges.md", "postgres-rights").splitlines()
+CASSANDRA = read_snippet("privileges.md", "cassandra-rights").splitlines()
+SINCE_4_0 = re.search(r"GRANT [A-Z ]+ system_views\.\w+", PAGE).group()
 MAKE_SCHEMAS = re.search(r"GRANT CREATE ON DATABASE .*;", PAGE).group()
 
 

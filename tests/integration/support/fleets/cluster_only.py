@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -24,8 +23,8 @@ from lab.kubernetes.cluster import OPERATOR, Cluster, until
 from lab.kubernetes.machine import ADDRESS
 from lab.kubernetes.workload import Workload, is_ready
 from lab.lab import Lab
-from support.databases.documented_rights import PAGE
 from support.fleets.workloads import new_name
+from support.snippets import read_snippet
 
 
 class WaitingPod:
@@ -91,13 +90,13 @@ class Inside:
 
     def grant(self, workload: Workload, *namespaces: str) -> None:
         """The Roles of the manual to OPERATOR: that for the `workload`, and that for the route in `namespaces`."""
-        grant_documented_role(workload, "## Kubernetes", workload.namespace)
-        grant_documented_role(workload, "### Into the cluster", *namespaces)
+        grant_documented_role(workload, "kubernetes-role", workload.namespace)
+        grant_documented_role(workload, "kubernetes-route", *namespaces)
 
 
-def grant_documented_role(workload: Workload, heading: str, *namespaces: str) -> None:
-    """Give OPERATOR the Role that the manual has under the `heading`, in each of the `namespaces`."""
-    text = re.search(rf"{heading}\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1].replace("orders", workload.name)
+def grant_documented_role(workload: Workload, snippet: str, *namespaces: str) -> None:
+    """Give OPERATOR the Role that the manual has as this `snippet`, in each of the `namespaces`."""
+    text = read_snippet("privileges.md", snippet).replace("orders", workload.name)
     if workload.unit.startswith("statefulset/"):
         text = text.replace("[deployments]", "[statefulsets]").replace("-deployment-", "-statefulset-")
         text = text.replace("replicasets", "controllerrevisions")
