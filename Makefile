@@ -85,7 +85,7 @@ imports: $(VENV)/test
 	PYTHONPATH=collections:tests/integration lint-imports --no-logo
 
 vermin: $(VENV)/test
-	vermin --target=3.9- --violations --no-tips --quiet plugins/modules plugins/module_utils
+	vermin --target=3.9- --violations --no-tips --quiet plugins/__init__.py plugins/modules plugins/module_utils
 
 yamllint: $(VENV)/test
 	yamllint --strict .

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Migrations and plans of this checkout and of a release, beside a bare restart and a ping of the same nodes.
 
-usage: python -m bench [--only CASE] [--count COUNT] [--nodes NODES] [--no-release] [--ssh | --via] [--table FILE]
+usage: tests/run.py bench [--only CASE] [--count COUNT] [--nodes NODES] [--no-release] [--ssh | --via] [--table FILE]
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from bench.table import tell
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m bench", description=__doc__.partition("\n")[0])
+    parser = argparse.ArgumentParser(prog="tests/run.py bench", description=__doc__.partition("\n")[0])
     parser.add_argument("--only", choices=CASES, help="one case alone")
     parser.add_argument("--count", type=int, help="rounds of each case, in place of its own number")
     parser.add_argument("--nodes", type=int, help="nodes of each case, in place of its own number")

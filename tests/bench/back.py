@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How long a rollback takes against a migration, by how long a node takes to start.
 
-usage: python -m bench.back [--count COUNT] [--starts 0,10] [--table FILE]
+usage: tests/run.py bench.back [--count COUNT] [--starts 0,10] [--table FILE]
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ SHORT = """
 SECTION = """\
 ## A rollback
 
-`make benchback` migrates a service of three nodes, and then rolls it back with `reverse.yml`. It repeats the
+`bench.back` migrates a service of three nodes, and then rolls it back with `reverse.yml`. It repeats the
 measurement in several rounds, each with a new service. To imitate a JVM, the nodes delay their start by the time in the
 table's first column.
 
@@ -54,7 +54,7 @@ nodes only when it has finished watching.
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m bench.back", description=__doc__.partition("\n")[0])
+    parser = argparse.ArgumentParser(prog="tests/run.py bench.back", description=__doc__.partition("\n")[0])
     parser.add_argument("--count", type=int, default=LEAST, help=f"rounds for each time to start ({LEAST})")
     parser.add_argument("--starts", default="0,10", help="seconds that a node takes to start (0,10)")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")

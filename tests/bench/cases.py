@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cases of `make bench`, their budgets, and its section of docs/benchmarks.md."""
+"""The cases of `bench`, their budgets, and its section of docs/benchmarks.md."""
 
 from __future__ import annotations
 
@@ -115,8 +115,8 @@ TABLE_HEAD = """\
 SECTION = f"""\
 ## One service
 
-`make bench` measures how much a migration adds to a plain restart of a service, and how long the plan of a large fleet
-takes. The *plan* is the set of checks with which every run begins. `make bench` runs for up to an hour, and has these
+`bench` measures how much a migration adds to a plain restart of a service, and how long the plan of a large fleet
+takes. The *plan* is the set of checks with which every run begins. `bench` runs for up to an hour, and has these
 cases:
 
 | case | nodes |

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A workload's outage in a migration, against scaling it to 0 and back by hand.
 
-usage: python -m bench.kubernetes [--count COUNT] [--table FILE]
+usage: tests/run.py bench.kubernetes [--count COUNT] [--table FILE]
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ SHAPES = {DEPLOYMENT: Shape(), STATEFUL_SET: Shape(STATEFUL_SET, pod_policy=PARA
 SECTION = """\
 ## On Kubernetes
 
-`make benchkubernetes` compares a migration with a restart by hand, for a workload of two pods in
+`bench.kubernetes` compares a migration with a restart by hand, for a workload of two pods in
 [the lab's cluster](maintainers/lab.md#kubernetes). Each round creates a new workload, restarts it by hand, and then
 migrates it.
 
@@ -70,7 +70,7 @@ class Outages(NamedTuple):
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m bench.kubernetes", description=__doc__.partition("\n")[0])
+    parser = argparse.ArgumentParser(prog="tests/run.py bench.kubernetes", description=__doc__.partition("\n")[0])
     parser.add_argument("--count", type=int, default=LEAST, help=f"rounds for each kind of workload ({LEAST})")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()

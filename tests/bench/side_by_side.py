@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Services with slow nodes, side by side and one after the other.
 
-usage: python -m bench.side_by_side [--services N] [--seconds S] [--table FILE]
+usage: tests/run.py bench.side_by_side [--services N] [--seconds S] [--table FILE]
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ AT_ONCE = 4
 SLOW = """\
 ## Side by side
 
-`make benchside` measures what `timelock_side_by_side` saves in total time, and what it adds to each service's outage.
+`bench.side_by_side` measures what `timelock_side_by_side` saves in all, and what it adds to each service's outage.
 It first migrates {count} services one after the other, and then {count} more, {at_once} at a time. Each service has two
 nodes under load, which take {seconds:g} s to stop and {seconds:g} s to start.
 
@@ -106,7 +106,7 @@ def _migrate(services: Fleet, **options: object) -> float:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="python -m bench.side_by_side", description=__doc__.partition("\n")[0])
+    parser = argparse.ArgumentParser(prog="tests/run.py bench.side_by_side", description=__doc__.partition("\n")[0])
     parser.add_argument("--services", type=int, default=8, help="how many it has in each run (8)")
     parser.add_argument("--seconds", type=float, default=10, help="that a slow node takes to stop, and to start (10)")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's command: python -m lab up | load | check | status | down | demo | hosts | kubernetes."""
+"""The lab's command: tests/run.py lab up | load | check | status | down | demo | hosts | kubernetes."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def main(arguments: list[str]) -> int:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="python -m lab", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tests/run.py lab", description=__doc__)
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     commands.add_parser("hosts", help="bare hosts with a root and a network of their own (has its own --help)")
     commands.add_parser("kubernetes", help="a real cluster in namespaces of its own (has its own --help)")

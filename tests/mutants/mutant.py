@@ -5,18 +5,19 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 from unittest import mock
 
 from histories.controller import simulating
-from histories.history import History
-from histories.search import Draw, replay
+from histories.history import Command, History
+from histories.search import Draw, Finding, replay
 from histories.world import World
 
 from .edits import Edit, Outdated, edited
 from .runner import Runner
+
+_MOST_SABOTAGES = 500
 
 
 class InDoubt(Exception):
@@ -54,24 +55,42 @@ class Replay(NamedTuple):
 
 
 class Search(NamedTuple):
-    """A search of at most ``count`` histories with the hostile planner.
-
-    With ``only_timestamps``, a step towards a timestamp that goes back does not count, but only that timestamp.
-    """
+    """A search of at most ``count`` histories with the hostile planner."""
 
     count: int
-    only_timestamps: bool = False
 
     def find(self, edits: Sequence[Edit], _runner: Runner) -> str | None:
         migrated: dict[History, bytes] = {}
-        lenient = mock.patch.object(World, "report_danger", lambda *_: None)
-        with simulating(), edited(edits), lenient if self.only_timestamps else contextlib.nullcontext():
-            findings = ((seed, one) for seed in range(self.count) if (one := Draw(seed, migrated, True).judge()))
-            seed, finding = next(findings, (0, None))
-        if not finding:
-            return None
-        _require_sound(finding.history)
-        return f"{finding.kind}, with the hostile seed {seed}"
+        return _search(edits, self.count, lambda seed: Draw(seed, migrated, True).judge())
+
+
+class Sabotage(NamedTuple):
+    """A search for a timestamp that goes back, in a ``history`` whose last run is sabotaged in one way after another.
+
+    A step towards such a timestamp does not count.
+    """
+
+    history: History
+
+    def find(self, edits: Sequence[Edit], _runner: Runner) -> str | None:
+        migrated: dict[History, bytes] = {}
+        with mock.patch.object(World, "report_danger", lambda *_: None):
+            return _search(edits, _MOST_SABOTAGES, lambda seed: replay(self._sabotage(seed + 1), migrated))
+
+    def _sabotage(self, seed: int) -> History:
+        entries = list(self.history.entries)
+        last, command = [(at, entry) for at, entry in enumerate(entries) if isinstance(entry, Command)][-1]
+        entries[last] = command._replace(sabotage=seed)
+        return self.history._replace(entries=tuple(entries), is_hostile=True)
+
+
+def _search(edits: Sequence[Edit], count: int, judge: Callable[[int], Finding | None]) -> str | None:
+    with simulating(), edited(edits):
+        seed, finding = next(((seed, one) for seed in range(count) if (one := judge(seed))), (0, None))
+    if not finding:
+        return None
+    _require_sound(finding.history)
+    return f"{finding.kind}, at attempt {seed + 1}"
 
 
 def _require_sound(history: History) -> None:
@@ -82,4 +101,4 @@ def _require_sound(history: History) -> None:
 
 class Mutant(NamedTuple):
     edits: Sequence[Edit]
-    finder: Tests | Replay | Search
+    finder: Tests | Replay | Search | Sabotage

@@ -7,37 +7,55 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from histories.history import Command, History
+from histories.history import Command, Event, History
+from histories.known import MIGRATE, RENAME, THREE
 from histories.simulation import Simulation
 
 from .edits import Edit
 from .mends import FORGETTING, NO_ONE_SOURCE, NO_SECOND_SERVICE
-from .mutant import Mutant, Replay, Search
+from .mutant import Mutant, Replay, Sabotage, Search
 
 _EPOCHS, _STARTS, _LIVE, _PROOFS = (f"gate/{name}.py" for name in ("epochs", "starts", "live_bound", "proof_rules"))
+_MIGRATION = Sabotage(History((MIGRATE,)))
+_BESIDE_A_STRAY = Sabotage(History((Event("start_stray"), MIGRATE)))
+_RENAME_WITHOUT_A_NODE = Sabotage(
+    History((MIGRATE, Event("die_and_drop", THREE), Command(RENAME), Event("come_back", THREE)))
+)
 _RULES = {
-    "2: no start without a permit": (Edit(_EPOCHS, '"files" in handover'),),
-    "2: no node leaves the record unproved": FORGETTING,
-    "3: one source": (NO_ONE_SOURCE,),
-    "4: no other session": (
-        Edit(_STARTS, "if seen.sessions.clients:", "if False:"),
-        Edit(_STARTS, "check_sessions_current(store, seen, proofs.now)", "None"),
-        Edit("gate/second_service.py", 'evidence = store.record.get("fenced_service")', "evidence = None"),
-        Edit(_PROOFS, "require_proof(proofs, SESSIONS)", "None"),
+    "2: no start without a permit": Mutant([Edit(_EPOCHS, '"files" in handover')], _MIGRATION),
+    "2: no node leaves the record unproved": Mutant(FORGETTING, _RENAME_WITHOUT_A_NODE),
+    "3: one source": Mutant([NO_ONE_SOURCE], _RENAME_WITHOUT_A_NODE),
+    "4: no other session": Mutant(
+        [
+            Edit(_STARTS, "if seen.sessions.clients:", "if False:"),
+            Edit(_STARTS, "check_sessions_current(store, seen, proofs.now)", "None"),
+            Edit("gate/second_service.py", 'evidence = store.record.get("fenced_service")', "evidence = None"),
+            Edit(_PROOFS, "require_proof(proofs, SESSIONS)", "None"),
+        ],
+        _BESIDE_A_STRAY,
     ),
-    "5: the new counter is above": (
-        Edit(_PROOFS, "require_above_bound(fresh, above)", "pass"),
-        Edit(_LIVE, "not covers(at_least, issued)"),
-        Edit(_STARTS, "in _list_namespaces_left(sources, source):", "in ():"),
+    "5: the new counter is above": Mutant(
+        [
+            Edit(_PROOFS, "require_above_bound(fresh, above)", "pass"),
+            Edit(_LIVE, "not covers(at_least, issued)"),
+            Edit(_STARTS, "in _list_namespaces_left(sources, source):", "in ():"),
+        ],
+        _MIGRATION,
     ),
-    "5: no way back to a source that was left": (
-        Edit(_STARTS, "not is_in_use(sources, store, nodes, EMBEDDED)"),
-        Edit(_STARTS, "if is_in_use(sources, store, nodes, source):", "if True:"),
+    "5: no way back to a source that was left": Mutant(
+        [
+            Edit(_STARTS, "not is_in_use(sources, store, nodes, EMBEDDED)"),
+            Edit(_STARTS, "if is_in_use(sources, store, nodes, source):", "if True:"),
+        ],
+        Sabotage(History((MIGRATE, Command(RENAME), Command("rename_namespace.yml -e timelock_rename_to=orders")))),
     ),
-    "6: one election": (Edit(_STARTS, "if name in wanted}", "if False}"),),
-    "6: no second service": (NO_SECOND_SERVICE,),
+    "6: one election": Mutant(
+        [Edit(_STARTS, "if name in wanted}", "if False}")],
+        Sabotage(History((MIGRATE, Event("add"), MIGRATE, Command("reverse.yml")), nodes=1)),
+    ),
+    "6: no second service": Mutant([NO_SECOND_SERVICE], _BESIDE_A_STRAY),
 }
-"""The edits that take each rule out."""
+"""The edits that take each rule out, and a history in which the rule is needed."""
 
 _PLANTED = {
     "a start does not ask for its permit": (
@@ -66,7 +84,7 @@ _NO_EPOCH = (
 RULES = {
     # Without this rule a stale run touches a node, but rule 2 still keeps every timestamp from going back.
     "1: the epoch": Mutant(_NO_EPOCH, Search(500)),
-    **{name: Mutant(edits, Search(4000, only_timestamps=True)) for name, edits in _RULES.items()},
+    **_RULES,
 }
 
 

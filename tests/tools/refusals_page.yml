@@ -74,15 +74,13 @@ The inventory and the controller:
   controller-requirements:
     - cause: |
         A Python package is missing on the controller, or on the host that `timelock_delegate` names.
+      do: |
+        Run the `pip` command that the message shows.
     - cause: |
         `kubectl` is missing, which a service on Kubernetes needs. Or the collection `awx.awx` is missing, which the
         playbook `awx_workflow` needs.
       do: |
         Install what is missing on the controller.
-    - cause: |
-        ansible-core is too old. A run that changes a service needs 2.19.4 or later.
-      do: |
-        Upgrade it, as the message shows.
     - cause: |
         ansible-core is too new. Hooks, and services that migrate side by side, rely on [internals of
         ansible-core](architecture.md#ansibles-insides) that this release has changed.

@@ -13,7 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from checkout import BUILD, ROOT
+from run import BUILD, ROOT
 
 PICTURE = ROOT / "docs/images/report.png"
 SIZE = "900,1100"

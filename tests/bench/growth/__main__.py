@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The processor time for each input that users can have much of, at its usual size and at ten times that.
 
-usage: python -m bench.growth [--only CASE] [--count COUNT] [--table FILE]
+usage: tests/run.py bench.growth [--only CASE] [--count COUNT] [--table FILE]
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ _LEAST_SECONDS = 0.2
 _INTRODUCTION = """\
 ## Large inputs
 
-`make benchgrowth` checks that the collection's own work grows in proportion to its input. It takes each input that can
+`bench.growth` checks that the collection's own work grows in proportion to its input. It takes each input that can
 be large, such as the number of services, and measures a usual size and ten times that size. A ratio near 10 means
-proportional growth. To measure one case, add `ONLY=sessions`.
+proportional growth. To measure one case, add `--only sessions`.
 
 The figures are the *processor time* of one process, in milliseconds. They include no waiting, because no node is called
 and the stores and TimeLock are in memory. Each figure is the lowest of {count} measurements, and short work is repeated
@@ -47,7 +47,7 @@ In four cases the collection's work is known to grow faster than the input:
 
 The case `hosts` measures a large inventory, and includes the time that Ansible takes to merge each host's variables.
 Each merge takes longer in a larger inventory, because Ansible lists all hosts of the play every time. No case includes
-the time that Ansible itself spends on each task; [`make bench`](#one-service) measures that."""
+the time that Ansible itself spends on each task; [`bench`](#one-service) measures that."""
 
 
 def measure(case: Case, size: int, count: int) -> float:
@@ -67,7 +67,7 @@ def measure(case: Case, size: int, count: int) -> float:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="python -m bench.growth", description=__doc__.partition("\n")[0])
+    parser = argparse.ArgumentParser(prog="tests/run.py bench.growth", description=__doc__.partition("\n")[0])
     parser.add_argument("--only", choices=CASES, help="one case alone")
     parser.add_argument("--count", type=int, default=3, help="measurements of each figure")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from support.first_migration import PAGE, follow_page, list_lasting_lines
 
-RENEW = "PYTHONPATH=$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration python -m support.first_migration"
+RENEW = "uv run tests/run.py support.first_migration"
 
 
 def test_the_pages_grants_and_commands_migrate_a_service_and_print_the_screens_that_it_shows(tmp_path):

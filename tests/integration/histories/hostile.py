@@ -16,6 +16,7 @@ import hashlib
 import random
 from unittest import mock
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import timelock_fast_forward
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import fleet, next_command, service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator, prepare
@@ -131,6 +132,11 @@ class HostileRun(UnadvisedRun):
         def overlook_sessions(*given, **_named):
             return read_sessions(*given[:2], False)
 
+        fast_forward = timelock_fast_forward.timelock_fast_forward
+
+        def fall_short(caller, **given):
+            return fast_forward(caller, **given | {"timestamp": "1"})
+
         deeds = {
             f"drops {'some' if kept else 'all'} refusals": (1, [
                 mock.patch.object(service, "_once", drop_refusals),
@@ -146,6 +152,7 @@ class HostileRun(UnadvisedRun):
             "restores after any failure": (
                 0.3, [replacing({decision.name_recovery: lambda *_: decision.RESTORE}, _STEPS)]
             ),
+            "fast-forwards by too little": (0.1, [replacing({fast_forward: fall_short}, _STEPS)]),
         }  # fmt: skip
         with contextlib.ExitStack() as stack:
             for deed, (share, replacements) in deeds.items():

@@ -29,7 +29,7 @@ def python_on(glibc: str) -> list[str]:
     """2.28 is the C library of RHEL 8, which loads its resolvers at their first use."""
     if glibc == "this":
         return [sys.executable]
-    folder = or_skip(conda.installed, "python=3.8", f"sysroot_linux-64={glibc}")
+    folder = or_skip(conda.installed, "python=3.9", f"sysroot_linux-64={glibc}")
     libraries = folder / "x86_64-conda-linux-gnu/sysroot/lib64"
     return [f"{libraries}/ld-linux-x86-64.so.2", "--library-path", f"{libraries}:{folder}/lib", f"{folder}/bin/python"]
 

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `make bench` measures, on one migration: how often a node is called inside the window is counted."""
+"""What `bench` measures, on one migration: how often a node is called inside the window is counted."""
 
 from __future__ import annotations
 

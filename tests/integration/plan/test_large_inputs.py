@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No line of the product runs much more often than an input grows. `make benchgrowth` has the times."""
+"""No line of the product runs much more often than an input grows. `bench.growth` has the times."""
 
 from __future__ import annotations
 

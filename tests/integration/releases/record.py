@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`make release-data`: writes down what this version offers and leaves on machines, for the tests of later versions."""
+"""`releases.record`: writes down what this version offers and leaves on machines, for the tests of later versions."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows docs/first-migration.md in the lab. `python -m support.first_migration` writes the page's screens anew.
+"""Follows docs/first-migration.md in the lab. `tests/run.py support.first_migration` writes the page's screens anew.
 
 A screen is a ``console`` block: a command after ``$``, and all that it prints with Ansible's default callback.
 """

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""python -m lab hosts up N | fleet | check | down | image: hosts, for whoever wants to drive something over SSH."""
+"""tests/run.py lab hosts up N | fleet | check | down | image: hosts, for whoever wants to drive something over SSH."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def main(arguments: list[str]) -> int:
     """0: done; 1: not to be had here, or something does not come up, or the checker found something; of `image` 2: we
     are nobody who may make hosts.
     """
-    parser = argparse.ArgumentParser(prog="python -m lab hosts", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tests/run.py lab hosts", description=__doc__)
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     up = commands.add_parser("up", help="make N hosts h1, h2, ...; write an inventory")
     up.add_argument("hosts", type=int, metavar="N")

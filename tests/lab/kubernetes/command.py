@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""python -m lab kubernetes up | add NAME | run COMMAND | check | down | install: a cluster to try things on."""
+"""tests/run.py lab kubernetes up | add NAME | run COMMAND | check | down | install: a cluster to try things on."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def main(arguments: list[str]) -> int:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="python -m lab kubernetes", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tests/run.py lab kubernetes", description=__doc__)
     parser.add_argument("--dir", type=Path, default=Path(".build/kubernetes"), help="its folder (.build/kubernetes)")
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     commands.add_parser("up", help="start a cluster, PostgreSQL and TimeLock").set_defaults(run=_up)
@@ -87,7 +87,8 @@ def _add(options: argparse.Namespace) -> None:
     workload.wait_healthy()
     inventory = lab.layout.folder / f"{options.name}.yml"
     write_inventory(inventory, lab, [workload])
-    print(f"python -m lab kubernetes --dir {options.dir} run ansible-playbook -i {inventory} atlasdb.timelock.plan")
+    lab = f"uv run tests/run.py lab kubernetes --dir {options.dir}"
+    print(f"{lab} run ansible-playbook -i {inventory} atlasdb.timelock.plan")
 
 
 def _run(options: argparse.Namespace) -> int:

@@ -196,5 +196,5 @@ def _make_network() -> None:
 
 if __name__ == "__main__":
     if os.getpid() != 1:
-        sys.exit("This is process 1 of a cluster's namespaces. Type: python -m lab kubernetes up")
+        sys.exit("This is process 1 of a cluster's namespaces. Type: tests/run.py lab kubernetes up")
     Machine(Path(sys.argv[1])).run()
