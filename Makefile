@@ -17,7 +17,7 @@ export PYTHONPYCACHEPREFIX := $(CURDIR)/.build/pycache
 
 QUICK_LINTERS := mypy ruff imports vermin yamllint
 SLOW_LINTERS := sanity ansible-lint docs plugin-docs changelog reuse actionlint
-.PHONY: help setup demo test test-all test-long test-real lint histories mutants build clean molecule rest \
+.PHONY: help setup demo test test-all test-long test-real lint histories mutants build clean molecule compiled rest \
 	$(QUICK_LINTERS) $(SLOW_LINTERS)
 
 help:
@@ -33,8 +33,12 @@ demo: $(VENV)/demo ## migrate two sample services on this machine (STORE=cassand
 	@$(RUN) lab demo --store $(or $(STORE),postgres) $(MANAGER:%=--manager %)
 
 test: $(VENV)/test ## run the quick linters, the unit tests and the main use cases
-	@$(MAKE) --jobs=2 $(QUICK_LINTERS)
-	pytest --quiet -m quick
+	@$(MAKE) --jobs=2 compiled $(QUICK_LINTERS)
+	pytest --quiet -m quick --numprocesses=3
+
+# In a fresh clone, each of pytest's processes would compile all tests and their libraries.
+compiled: $(VENV)/test
+	@pytest --collect-only -qqq --numprocesses=0 --disable-warnings >/dev/null || true
 
 test-all: test ## run all that CI runs: make test, the other linters, and a scenario for each feature
 	@$(MAKE) --jobs=2 $(SLOW_LINTERS) rest
@@ -82,7 +86,7 @@ mypy: $(VENV)/test
 	$(RUN) tools.typed
 
 imports: $(VENV)/test
-	PYTHONPATH=collections:tests/integration lint-imports --no-logo
+	PYTHONPATH=collections lint-imports --no-logo
 
 vermin: $(VENV)/test
 	vermin --target=3.9- --violations --no-tips --quiet plugins/__init__.py plugins/modules plugins/module_utils

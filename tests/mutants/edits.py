@@ -41,7 +41,9 @@ def _functions(holder: ModuleType | type, file: str) -> Iterator[FunctionType]:
         if isinstance(value, type) and value.__module__ == holder.__name__:
             yield from _functions(value, file)
         inner = value.fget if isinstance(value, property) else getattr(value, "func", value)
-        if callable(inner) or isinstance(inner, classmethod):
+        if isinstance(inner, classmethod):
+            inner = inner.__func__
+        if callable(inner):
             inner = inspect.unwrap(inner)
         if isinstance(inner, FunctionType) and inner.__code__.co_filename == file:
             yield inner
@@ -57,8 +59,9 @@ def _codes(code: CodeType) -> Iterator[CodeType]:
 @contextlib.contextmanager
 def _rewritten(module: ModuleType, source: str) -> Iterator[None]:
     """The functions of ``module`` do what ``source`` says, for whoever has imported them."""
-    codes = {code.co_qualname: code for code in _codes(compile(source, module.__file__, "exec"))}
-    before = {function: function.__code__ for function in _functions(module, module.__file__)}
+    file = inspect.getfile(module)
+    codes = {code.co_qualname: code for code in _codes(compile(source, file, "exec"))}
+    before = {function: function.__code__ for function in _functions(module, file)}
     try:
         for function, code in before.items():
             function.__code__ = codes[code.co_qualname]
@@ -73,7 +76,7 @@ def _make_sources(edits: Sequence[Edit]) -> dict[ModuleType, str]:
     sources: dict[ModuleType, str] = {}
     for edit in edits:
         module = _module_of(edit.file)
-        source = sources.get(module) or Path(module.__file__).read_text(encoding="utf-8")
+        source = sources.get(module) or Path(inspect.getfile(module)).read_text(encoding="utf-8")
         if (count := source.count(edit.condition)) != 1:
             raise Outdated(f"{edit.file} has {edit.condition!r} {count} times, and not once")
         sources[module] = source.replace(edit.condition, edit.instead)

@@ -36,7 +36,7 @@ class Tests(NamedTuple):
             failing = next(filter(runner.fails, items), None)
         if failing and runner.fails(failing):
             raise InDoubt(failing.nodeid)
-        return failing and failing.nodeid
+        return failing.nodeid if failing else None
 
 
 class Replay(NamedTuple):
@@ -51,17 +51,17 @@ class Replay(NamedTuple):
         if not (finding and finding.kind.startswith(self.kind)):
             return None
         _require_sound(self.history)
-        return finding.kind
+        return str(finding.kind)
 
 
 class Search(NamedTuple):
-    """A search of at most ``count`` histories with the hostile planner."""
+    """A search of at most so many ``seeds`` with the hostile planner."""
 
-    count: int
+    seeds: int
 
     def find(self, edits: Sequence[Edit], _runner: Runner) -> str | None:
         migrated: dict[History, bytes] = {}
-        return _search(edits, self.count, lambda seed: Draw(seed, migrated, True).judge())
+        return _search(edits, self.seeds, lambda seed: Draw(seed, migrated, True).judge())
 
 
 class Sabotage(NamedTuple):

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from histories.history import Command, Event, History
-from histories.known import MIGRATE, RENAME, THREE
+from histories.known import ABORT, MIGRATE, RENAME, STRAY, THREE
 from histories.simulation import Simulation
 
 from .edits import Edit
@@ -16,13 +16,11 @@ from .mends import FORGETTING, NO_ONE_SOURCE, NO_SECOND_SERVICE
 from .mutant import Mutant, Replay, Sabotage, Search
 
 _EPOCHS, _STARTS, _LIVE, _PROOFS = (f"gate/{name}.py" for name in ("epochs", "starts", "live_bound", "proof_rules"))
-_MIGRATION = Sabotage(History((MIGRATE,)))
-_BESIDE_A_STRAY = Sabotage(History((Event("start_stray"), MIGRATE)))
 _RENAME_WITHOUT_A_NODE = Sabotage(
     History((MIGRATE, Event("die_and_drop", THREE), Command(RENAME), Event("come_back", THREE)))
 )
 _RULES = {
-    "2: no start without a permit": Mutant([Edit(_EPOCHS, '"files" in handover')], _MIGRATION),
+    "2: no start without a permit": Mutant([Edit(_EPOCHS, '"files" in handover')], Sabotage(History((MIGRATE,)))),
     "2: no node leaves the record unproved": Mutant(FORGETTING, _RENAME_WITHOUT_A_NODE),
     "3: one source": Mutant([NO_ONE_SOURCE], _RENAME_WITHOUT_A_NODE),
     "4: no other session": Mutant(
@@ -32,7 +30,7 @@ _RULES = {
             Edit("gate/second_service.py", 'evidence = store.record.get("fenced_service")', "evidence = None"),
             Edit(_PROOFS, "require_proof(proofs, SESSIONS)", "None"),
         ],
-        _BESIDE_A_STRAY,
+        Sabotage(History((MIGRATE, Event("start_stray_on_timelock"), Command("reverse.yml")))),
     ),
     "5: the new counter is above": Mutant(
         [
@@ -40,7 +38,8 @@ _RULES = {
             Edit(_LIVE, "not covers(at_least, issued)"),
             Edit(_STARTS, "in _list_namespaces_left(sources, source):", "in ():"),
         ],
-        _MIGRATION,
+        # A node that starts on TimeLock fast-forwards above the store's bound, but not above another namespace.
+        Sabotage(History((MIGRATE, Command(RENAME)))),
     ),
     "5: no way back to a source that was left": Mutant(
         [
@@ -53,7 +52,7 @@ _RULES = {
         [Edit(_STARTS, "if name in wanted}", "if False}")],
         Sabotage(History((MIGRATE, Event("add"), MIGRATE, Command("reverse.yml")), nodes=1)),
     ),
-    "6: no second service": Mutant([NO_SECOND_SERVICE], _BESIDE_A_STRAY),
+    "6: no second service": Mutant([NO_SECOND_SERVICE], Sabotage(History((Command("migrate.yml", (STRAY,)), ABORT)))),
 }
 """The edits that take each rule out, and a history in which the rule is needed."""
 

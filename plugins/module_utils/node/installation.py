@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import os
 import stat
+from typing import cast
 
 from ..refusal import Refusal
 from ..snapshot import ConfigFileInfo, FileWritability, NodeInfo
@@ -26,14 +27,14 @@ def inspect_installation(node: LocalNode, seen: Look, library_paths: list[str], 
     folders = library_paths
     if not folders and node.service.manager == "sls":
         folders = [os.path.join(node.service.unit, "service", "lib")]
-    return {
+    installation: NodeInfo = {
         "files": {"install": _file(node.install), "runtime": _file(node.runtime) if node.runtime is not None else None},
         "same_file": _which_file(node, node.install),
         "same_runtime_file": _which_file(node, node.runtime) if node.runtime is not None else None,
         "java_options": list_config_override_options(node.processes, seen.pids),
         "named_instead": find_config_path_mismatches(node.processes, seen.pids, [beside.path for beside in node.files]),
-        **inspect_jars_and_tls_stores(node, seen, folders, required_files),
     }
+    return cast(NodeInfo, {**installation, **inspect_jars_and_tls_stores(node, seen, folders, required_files)})
 
 
 def _which_file(node: LocalNode, beside: Beside) -> str | None:

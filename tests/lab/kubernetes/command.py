@@ -87,8 +87,8 @@ def _add(options: argparse.Namespace) -> None:
     workload.wait_healthy()
     inventory = lab.layout.folder / f"{options.name}.yml"
     write_inventory(inventory, lab, [workload])
-    lab = f"uv run tests/run.py lab kubernetes --dir {options.dir}"
-    print(f"{lab} run ansible-playbook -i {inventory} atlasdb.timelock.plan")
+    command = f"uv run tests/run.py lab kubernetes --dir {options.dir}"
+    print(f"{command} run ansible-playbook -i {inventory} atlasdb.timelock.plan")
 
 
 def _run(options: argparse.Namespace) -> int:
