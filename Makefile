@@ -41,7 +41,7 @@ compiled: $(VENV)/test
 	@pytest --collect-only -qqq --numprocesses=0 --disable-warnings >/dev/null || true
 
 test-all: test ## run all that CI runs: make test, the other linters, and a scenario for each feature
-	@$(MAKE) --jobs=2 $(SLOW_LINTERS) rest
+	@$(MAKE) --jobs=3 rest $(SLOW_LINTERS)
 
 rest: $(VENV)/dev
 	pytest --quiet -m "not quick" tests/integration

@@ -105,7 +105,9 @@ def main() -> None:
         command = [f"{short}/python/bin/python", f"{short}/python/bin/ansible-test"]
         command += ["sanity", "--requirements", "--python", PYTHON, "--color", "no"]
         command += [f"--skip-test={name}" for name in ELSEWHERE]
-        sys.exit(subprocess.run(command, cwd=COPY, env=env, check=False).returncode)
+        done = subprocess.run(command, cwd=COPY, env=env, capture_output=True, text=True, check=False)
+    if done.returncode:
+        sys.exit(done.stdout + done.stderr)
 
 
 if __name__ == "__main__":
