@@ -8,3 +8,5 @@ breaking_changes:
   - all playbooks - ``requirements.txt`` has only what PostgreSQL needs, and so installs on Python 3.15 without a
     compiler. For Cassandra, also install ``cassandra-driver``, and for ``timelock_via_kubernetes``,
     ``websocket-client``. The plan prints the command (``controller-requirements``). An execution environment has both.
+bugfixes:
+  - plan - a node's key store is checked also if the service's user cannot read Python's library.
