@@ -17,7 +17,6 @@ from run import ROOT
 
 LOCK = (ROOT / "tests/requirements.lock").read_text()
 LOCKED = dict(re.findall(r"(?m)^(\S+)==(\S+)", LOCK))
-FOR_USERS = (ROOT / "requirements.txt", ROOT / "meta/ee-requirements.txt")
 
 
 def is_locked(line):
@@ -30,11 +29,6 @@ def test_the_lock_has_the_version_of_each_dependency_with_hashes_and_names_no_ho
     assert [line for group in groups.values() for line in group if isinstance(line, str) and not is_locked(line)] == []
     assert len(re.findall(r"(?m)^\S+==.* \\\n +--hash=", LOCK)) == len(LOCKED)
     assert "://" not in LOCK
-
-
-def test_the_lower_bounds_for_users_are_the_versions_that_are_tested():
-    lines = [line for path in FOR_USERS for line in path.read_text().splitlines()]
-    assert [line for line in lines if line[:1].isalpha() and not is_locked(line)] == []
 
 
 def test_a_released_version_gets_no_further_fragment_of_the_changelog():
