@@ -18,7 +18,9 @@ SCENARIOS = [pytest.param(name, marks=() if name == "default" else pytest.mark.l
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_the_scenario_passes(scenario):
-    settings = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_C", "PYTHONPATH"))}
+    of_the_tests = ("ANSIBLE_C", "LAB_CHECKOUT", "PYTHONPATH")
+    settings = {name: value for name, value in os.environ.items() if not name.startswith(of_the_tests)}
+    settings["NO_COLOR"] = "1"
     command = ["molecule", "test", "--scenario-name", scenario]
     done = subprocess.run(command, cwd=ROOT, env=settings, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout[-5000:] + done.stderr[-5000:]

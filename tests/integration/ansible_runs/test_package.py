@@ -19,6 +19,7 @@ import pytest
 import yaml
 from packaging.requirements import Requirement
 
+from lab import playbooks
 from run import ROOT
 from tools import checkout
 
@@ -61,12 +62,12 @@ def unbuildable(installed: Path) -> list[str]:
     wrong = [f"{name}, which is not there" for name in dependencies.values() if not (installed / name).is_file()]
     if wrong:
         return wrong
-    lines = (installed / dependencies["python"]).read_text(encoding="utf-8").splitlines()
-    needed = [Requirement(line) for line in lines if line and not line.startswith("#")]
+    lines = "".join((installed / name).read_text() for name in (dependencies["python"], "requirements.txt")).split("\n")
+    needed = [Requirement(line) for line in lines if line[:1].isalpha()]
     return [f"{each}, which leaves no choice" for each in needed if "==" in str(each.specifier)]
 
 
-def unknown_commands(installed: Path, playbooks: list[str]) -> list[str]:
+def unknown_commands(installed: Path, known: list[str]) -> list[str]:
     """Playbooks that a page says to type, and that whoever has installed the collection does not have.
 
     The README also shows the call by file, for a clone.
@@ -74,7 +75,7 @@ def unknown_commands(installed: Path, playbooks: list[str]) -> list[str]:
     pages = sorted(installed.rglob("*.md"))
     named = [(page, name) for page in pages for name in COMMAND.findall(page.read_text(encoding="utf-8"))]
     named = [(page, name) for page, name in named if not (page.name == "README.md" and (installed / name).is_file())]
-    return [f"{name} in {page.relative_to(installed)}" for page, name in named if name not in playbooks]
+    return [f"{name} in {page.relative_to(installed)}" for page, name in named if name not in known]
 
 
 def copy_with_repository(tarball: Path, copy: Path) -> None:
@@ -108,7 +109,7 @@ def tarball(tmp_path_factory):
 @pytest.fixture(scope="module")
 def installed(tarball, tmp_path_factory):
     folder = tmp_path_factory.mktemp("installed")
-    settings = os.environ | {"ANSIBLE_COLLECTIONS_PATH": str(folder)}
+    settings = playbooks.environment(ANSIBLE_COLLECTIONS_PATH=str(folder))
     run("ansible-galaxy", "collection", "install", "--offline", tarball, env=settings)
     return folder / "ansible_collections/atlasdb/timelock"
 
@@ -128,9 +129,9 @@ def test_an_execution_environment_can_have_it_beside_other_collections(installed
 
 
 def test_each_playbook_is_read_by_its_name_and_the_manual_names_no_other(installed, tmp_path):
-    playbooks = [f"atlasdb.timelock.{path.stem}" for path in sorted((ROOT / "playbooks").glob("*.yml"))]
-    assert unknown_commands(installed, playbooks) == []
+    names = [f"atlasdb.timelock.{path.stem}" for path in sorted((ROOT / "playbooks").glob("*.yml"))]
+    assert unknown_commands(installed, names) == []
     (tmp_path / "inventory.yml").write_text(INVENTORY)
-    settings = os.environ | {"ANSIBLE_COLLECTIONS_PATH": str(installed.parents[2])}
+    settings = playbooks.environment(ANSIBLE_COLLECTIONS_PATH=str(installed.parents[2]))
     # This checks their syntax too.
-    run("ansible-playbook", "-i", "inventory.yml", *playbooks, "--list-hosts", cwd=tmp_path, env=settings)
+    run("ansible-playbook", "-i", "inventory.yml", *names, "--list-hosts", cwd=tmp_path, env=settings)

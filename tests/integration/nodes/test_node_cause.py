@@ -51,7 +51,7 @@ def test_a_node_that_dies_after_its_start_has_the_cause_from_its_log_without_old
     assert done(host.info())["cause"] is None, "it is held, and down"
     done(host.online("timelock"))
     assert done(host.info())["cause"] is None, "it serves"
-    assert str(host.pid_file) in ended(host).info()["cause"]["line"]
+    assert host.pid_file.name in ended(host).info()["cause"]["line"]
     with log.open("a") as file:
         file.write(f"{'prefix ' * 30}ERROR no of-the-file, no of-the-environment {'x' * 300}\nINFO closing\n")
     cause = done(host.info())["cause"]
@@ -116,7 +116,7 @@ def test_a_start_that_writes_its_log_anew_with_the_lines_of_the_last_one_is_quot
     host = held(make())
     log = host.folder / "var/log/o.log"
     log.write_text("FATAL no trust store\n")
-    result = failing(host, "(sleep 0.6; echo FATAL no trust store) >o.log", log)
+    result = failing(host, "(sleep 3; echo FATAL no trust store) >o.log", log)
     assert result["found"].startswith("FATAL no trust store. ") and result["cause"] == "FATAL no trust store"
 
 

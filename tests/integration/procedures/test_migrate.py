@@ -365,11 +365,10 @@ def _effects(path, service: str) -> list:
 
 def test_progress_is_a_line_for_each_step_of_the_service_that_moves(story):
     _moved, moves = story.fleet.services
-    lines = [line.split() for line in story.runs["all"].output.splitlines() if "/9 " in line]
-    # A step that takes long has a further line.
-    assert list(dict.fromkeys((words[2], words[3]) for words in lines)) == [
-        (moves.name, f"{number}/9") for number in range(1, 10)
-    ]
+    # A step that takes long has further lines, which begin otherwise.
+    lines = [line.split() for line in story.runs["all"].output.splitlines()]
+    steps = [(words[2], words[3]) for words in lines if len(words) > 3 and words[3].endswith("/9")]
+    assert list(dict.fromkeys(steps)) == [(moves.name, f"{number}/9") for number in range(1, 10)]
     assert not [line for line in story.runs["all"].output.splitlines() if line.startswith(("TASK", "ok:", "skipping:"))]
 
 
