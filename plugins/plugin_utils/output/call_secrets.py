@@ -13,7 +13,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 from functools import cache
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from ansible import constants, context
 from ansible.plugins.connection import ConnectionBase
@@ -47,8 +47,6 @@ _SECRETS_FILE = open_memory_file()
 
 Ansible loads this module in its main process, together with the first action.
 """
-
-Value = TypeVar("Value")
 
 
 @cache

@@ -6,6 +6,7 @@
 Playbooks, task files, actions, modules and filters are found as Ansible finds them, and need no line.
 """
 
+# The other files of the simulator import these names from here, so some look unused.
 # ruff: noqa: F401
 
 from __future__ import annotations

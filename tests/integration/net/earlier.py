@@ -14,10 +14,10 @@ import tempfile
 from collections.abc import Collection
 from pathlib import Path
 
+from run import ROOT
+
 from .digests import FILE
 from .recording import Lines
-
-_ROOT = Path(__file__).resolve().parents[3]
 
 
 class NoEarlierRecordings(Exception):
@@ -38,7 +38,7 @@ def play_as_recorded(names: Collection[str]) -> dict[str, Lines]:
 
 def _run(*command: str | Path) -> bytes:
     try:
-        return subprocess.run(command, cwd=_ROOT, capture_output=True, check=True).stdout
+        return subprocess.run(command, cwd=ROOT, capture_output=True, check=True).stdout
     except FileNotFoundError as error:
         raise NoEarlierRecordings(f"{command[0]} is not installed.") from error
     except subprocess.CalledProcessError as error:

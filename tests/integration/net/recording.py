@@ -29,7 +29,7 @@ _CHANGING = re.compile(r"\.(by|hold_sha256|ticks|held_ticks|pids\.\d+\.start|(re
 _TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|\+00:00)?")
 _TIMESTAMP = re.compile(r"^[1-9]\d*$|\b\d{7,}\b|\b\d{1,3}(,\d{3}){2,}\b")
 _COMMENT_FOR_PEOPLE = re.compile(r"#(?! held by atlasdb\.timelock$|   mv )")
-"""Of a held file's comments, programs read the first, and a shell gets the command that releases the node."""
+"""Programs read only two comments of a held file: the first line, and the command that releases the node."""
 
 
 def round_timestamp(number: int) -> str:

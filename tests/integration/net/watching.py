@@ -97,7 +97,7 @@ def describe_configuration(configuration: Any) -> str:
     return f"{source}, login {configuration.login}"
 
 
-class WatchedWorld(World):  # type: ignore[misc]
+class WatchedWorld(World):
     """Has its ``watch`` look often enough for it to get the order of all effects right."""
 
     watch: Watch | None = None

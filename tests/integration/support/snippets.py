@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 import re
-from pathlib import Path
 
-DOCS = Path(__file__).resolve().parents[3] / "docs"
+from run import ROOT
 
 
 def read_snippet(page: str, name: str) -> str:
-    text = (DOCS / page).read_text(encoding="utf-8")
+    text = (ROOT / "docs" / page).read_text(encoding="utf-8")
     (snippet,) = re.findall(rf"<!-- snippet {name} -->\n```\w*\n(.*?)```", text, re.DOTALL)
     return str(snippet)
